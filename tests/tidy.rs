@@ -367,10 +367,7 @@ fn only_the_raft_module_uses_the_raft_crate() {
         }
         let text = fs::read_to_string(&path).unwrap();
         for (number, line) in code_lines(&text) {
-            if line.contains("use raft::")
-                || line.contains("eraftpb")
-                || line.contains("raft_prost")
-            {
+            if line.contains("use raft::") || line.contains("eraftpb") {
                 let other = line.contains("membership::raft");
                 if !other {
                     wrong.push(format!("{name}:{}", number + 1));

@@ -29,8 +29,7 @@ pub(crate) async fn run(listener: UnixListener, inputs: mpsc::Sender<Input>) {
     let served = tonic::transport::Server::builder()
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .add_service(service)
-        .serve_with_incoming(UnixListenerStream::new(listener))
+        .serve_with_incoming(service, UnixListenerStream::new(listener))
         .await;
     if let Err(error) = served {
         tracing::error!(%error, "the node daemon's socket is gone");

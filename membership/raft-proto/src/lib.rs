@@ -14,6 +14,7 @@ pub use changes::{ConfChangeI, conf_state_eq, new_conf_change_single};
     clippy::allow_attributes_without_reason,
     clippy::panic,
     clippy::unwrap_used,
+    deprecated,
     missing_debug_implementations,
     reason = "generated code stays as the generator wrote it"
 )]

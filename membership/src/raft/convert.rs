@@ -2,7 +2,6 @@
 
 use prost::Message as _;
 use raft::eraftpb;
-use raft_prost::Message as _;
 
 use super::record::{Hard, LogEntry, OwnState, Voters};
 

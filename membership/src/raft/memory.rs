@@ -84,7 +84,7 @@ impl MemoryLog {
                 break; // A joint configuration: more than one has a say.
             }
             for change in changes {
-                match eraftpb::ConfChangeType::from_i32(change.change_type) {
+                match eraftpb::ConfChangeType::try_from(change.change_type).ok() {
                     Some(eraftpb::ConfChangeType::AddNode) => voters.insert(change.node_id),
                     _ => voters.remove(&change.node_id),
                 };

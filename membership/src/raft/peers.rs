@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Monotonic, NodeId, View};
 use prost::Message as _;
+use prost::Message as _;
 use raft::eraftpb;
-use raft_prost::Message as _;
 
 use super::consensus::{Consensus, node_id};
 use super::convert;
@@ -504,7 +504,7 @@ impl Consensus {
             )));
             return;
         };
-        let kind = Kind::from_i32(message.msg_type).unwrap_or(Kind::MsgHup);
+        let kind = Kind::try_from(message.msg_type).unwrap_or(Kind::MsgHup);
         let is_vote = matches!(kind, Kind::MsgRequestVote | Kind::MsgRequestPreVote);
         if is_vote && self.known_leader() == Some(from) {
             // Who asks for votes does not lead.

@@ -157,7 +157,7 @@ impl Consensus {
         let index = self.applied;
         let Some(raw) = &mut self.raw else { return };
         for single in &change.changes {
-            let kind = eraftpb::ConfChangeType::from_i32(single.change_type);
+            let kind = eraftpb::ConfChangeType::try_from(single.change_type).ok();
             if kind == Some(eraftpb::ConfChangeType::AddLearnerNode) {
                 raw.mut_store().take_in(single.node_id, index);
             }
@@ -232,7 +232,7 @@ impl Consensus {
             && let Some(urged) = self.urged.take()
             && let Some(from) = node_id(urged.from).filter(|from| self.is_here(*from))
         {
-            self.step_raft(from, &raft_prost::Message::encode_to_vec(&urged), out);
+            self.step_raft(from, &prost::Message::encode_to_vec(&urged), out);
         }
         if self.replacing.as_ref().is_some_and(|replacing| replacing.seq <= seq) {
             self.replaced(out);
@@ -272,7 +272,7 @@ impl Consensus {
     /// Sends one of raft's messages where its receiver can be reached and may have it.
     pub(super) fn send_raft(&mut self, message: eraftpb::Message, out: &mut Vec<Effect>) {
         let Some(to) = node_id(message.to).filter(|to| *to != self.config.node) else { return };
-        let kind = eraftpb::MessageType::from_i32(message.msg_type);
+        let kind = eraftpb::MessageType::try_from(message.msg_type).ok();
         let is_snapshot = kind == Some(eraftpb::MessageType::MsgSnapshot);
         match self.seal_raft(to, &message) {
             Some(bytes) => {

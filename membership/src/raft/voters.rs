@@ -459,7 +459,7 @@ impl Consensus {
         for entry in raw.store().after(self.applied) {
             let changes = convert::conf_change(entry).map(|c| c.changes).unwrap_or_default();
             for change in changes {
-                let kind = eraftpb::ConfChangeType::from_i32(change.change_type);
+                let kind = eraftpb::ConfChangeType::try_from(change.change_type).ok();
                 let adds_voter = kind == Some(eraftpb::ConfChangeType::AddNode);
                 let removes_me =
                     kind == Some(eraftpb::ConfChangeType::RemoveNode) && change.node_id == me;
@@ -531,7 +531,7 @@ impl Consensus {
                 index,
                 term,
                 entry_type: eraftpb::EntryType::EntryConfChangeV2 as i32,
-                data: raft_prost::Message::encode_to_vec(&change),
+                data: prost::Message::encode_to_vec(&change),
                 context: if is_last { context.encode_to_vec() } else { Vec::new() },
                 sync_log: false,
             });

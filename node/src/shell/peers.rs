@@ -172,8 +172,7 @@ impl Peers {
                 .map_err(std::io::Error::other)?
                 .http2_keepalive_interval(Some(PING_EVERY))
                 .http2_keepalive_timeout(Some(PING_EVERY))
-                .add_service(service)
-                .serve_with_incoming(stream);
+                .serve_with_incoming(service, stream);
             tokio::spawn(async move {
                 if let Err(error) = server.await {
                     tracing::error!(%error, "the listener for peers ended");

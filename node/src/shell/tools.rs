@@ -74,7 +74,7 @@ pub(crate) fn serve(
         .max_encoding_message_size(MESSAGE_MAX);
     tokio::spawn(async move {
         let incoming = UnixListenerStream::new(listener).map(|tool| tool.inspect(widen));
-        let served = Server::builder().add_service(service).serve_with_incoming(incoming).await;
+        let served = Server::builder().serve_with_incoming(service, incoming).await;
         if let Err(error) = served {
             tracing::error!(%error, "the tools' socket ended");
         }

@@ -3,7 +3,6 @@
 use model::NodeId;
 use prost::Message as _;
 use raft::eraftpb;
-use raft_prost::Message as _;
 
 use crate::raft::consensus::Consensus;
 use crate::raft::lineage::{self, Relation};
@@ -37,7 +36,7 @@ pub(super) fn describe(bytes: &[u8]) -> String {
         ),
         Some(Body::Raft(raft)) => {
             let m = eraftpb::Message::decode(raft.as_slice()).unwrap_or_default();
-            let kind = eraftpb::MessageType::from_i32(m.msg_type).unwrap_or_default();
+            let kind = eraftpb::MessageType::try_from(m.msg_type).unwrap_or_default();
             format!(
                 "{kind:?} term {} index {} logterm {} entries {} commit {} reject {} hint {}",
                 m.term,
