@@ -167,6 +167,12 @@ pub fn apply(status: &mut Element, change: &StatusChange) {
     }
 }
 
+/// Returns a node's part of the section.
+pub(super) fn state_of(status: &Element, node: NodeId) -> Option<&Element> {
+    let id = node.to_string();
+    status.children().find(|state| state.id() == Some(&id))
+}
+
 /// Returns a node's element for changing, if there is one.
 fn find_node(status: &mut Element, node: NodeId) -> Option<&mut Element> {
     let id = node.to_string();

@@ -87,10 +87,13 @@ pub enum Waiting {
 
 /// Returns what a node that does not decide can tell from the status section: which operations take
 /// long.
-pub(super) fn seen_from_afar(pending: &[PendingOperation], now: WallTime) -> Vec<Waiting> {
+pub(super) fn seen_from_afar<'a>(
+    pending: impl Iterator<Item = &'a PendingOperation>,
+    now: WallTime,
+) -> Vec<Waiting> {
     let since =
         |operation: &PendingOperation| u64::try_from(now.0 - operation.since.0).unwrap_or(0);
-    let long = pending.iter().filter(|operation| since(operation) >= LONG_MS);
+    let long = pending.filter(|operation| since(operation) >= LONG_MS);
     long.map(|operation| Waiting::Operation {
         resource: operation.resource.clone(),
         node: operation.node.clone(),

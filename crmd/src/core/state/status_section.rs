@@ -1,10 +1,11 @@
 //! This node's copy of the status section, and its place in the changes that the DC tells.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use cib::Element;
-use model::{ExecStatus, Monotonic, NodeId, NodeName, ResourceId, WallTime};
+use model::{Monotonic, NodeId};
 
+use super::pending_operations::{PendingOperation, PendingOperations};
 use crate::core::interface::{Now, RETRY_MS};
 use crate::core::status::{self, StatusChange, StatusUpdate};
 
@@ -15,18 +16,7 @@ pub(in crate::core) struct StatusSection {
     sequence: u64,
     /// Since when the whole section is asked for.
     wanted: Option<Monotonic>,
-    /// Read from the section when it is first asked for after a change: every `pcs status` wants it.
-    pending: OnceLock<Vec<PendingOperation>>,
-}
-
-/// An operation that the section shows as pending.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::core) struct PendingOperation {
-    pub(in crate::core) resource: ResourceId,
-    pub(in crate::core) node: NodeName,
-    /// `start` …
-    pub(in crate::core) action: String,
-    pub(in crate::core) since: WallTime,
+    pending: PendingOperations,
 }
 
 impl Default for StatusSection {
@@ -35,7 +25,7 @@ impl Default for StatusSection {
             element: Arc::new(Element::new("status")),
             sequence: 0,
             wanted: None,
-            pending: OnceLock::new(),
+            pending: PendingOperations::default(),
         }
     }
 }
@@ -47,20 +37,18 @@ impl StatusSection {
     }
 
     /// Returns the operations that the section shows as pending, with the time when they were asked for.
-    pub(in crate::core) fn pending(&self) -> &[PendingOperation] {
-        self.pending.get_or_init(|| read_pending(&self.element))
+    pub(in crate::core) fn pending(&self) -> impl Iterator<Item = &PendingOperation> {
+        self.pending.iter()
     }
 
-    /// Returns the element to change it.
-    fn element_mut(&mut self) -> &mut Element {
-        self.pending.take();
-        Arc::make_mut(&mut self.element)
+    fn apply(&mut self, change: &StatusChange) {
+        status::apply(Arc::make_mut(&mut self.element), change);
+        self.pending.follow(&self.element, change);
     }
 
     /// Returns a node's part of the section.
     pub(in crate::core) fn state_of(&self, node: NodeId) -> Option<&Element> {
-        let id = node.to_string();
-        self.element.children().find(|state| state.id() == Some(&id))
+        status::state_of(&self.element, node)
     }
 
     /// Returns the whole section as an update.
@@ -71,14 +59,15 @@ impl StatusSection {
 
     /// Applies a change of this node's; returns what the other members must be told.
     pub(in crate::core) fn change(&mut self, change: StatusChange) -> StatusUpdate {
-        status::apply(self.element_mut(), &change);
+        self.apply(&change);
         self.sequence += 1;
         StatusUpdate { sequence: self.sequence, change }
     }
 
     /// Changes the section in several steps; returns what the other members must be told.
     pub(in crate::core) fn rewrite(&mut self, change: impl FnOnce(&mut Element)) -> StatusUpdate {
-        change(self.element_mut());
+        change(Arc::make_mut(&mut self.element));
+        self.pending = PendingOperations::of(&self.element);
         self.sequence += 1;
         self.snapshot()
     }
@@ -95,7 +84,7 @@ impl StatusSection {
     pub(in crate::core) fn follow(&mut self, now: Monotonic, update: &StatusUpdate) -> bool {
         let whole = matches!(update.change, StatusChange::Replace { .. });
         if whole || update.sequence == self.sequence + 1 {
-            status::apply(self.element_mut(), &update.change);
+            self.apply(&update.change);
             self.sequence = update.sequence;
             if whole {
                 self.wanted = None;
@@ -123,30 +112,10 @@ impl StatusSection {
     }
 }
 
-fn read_pending(status: &Element) -> Vec<PendingOperation> {
-    let code = ExecStatus::Pending.code().to_string();
-    let mut list = Vec::new();
-    for state in status.children_named("node_state") {
-        let histories = state.at(&["lrm", "lrm_resources"]).into_iter().flat_map(Element::children);
-        for history in histories {
-            let operations = history.children().filter(|e| e.get("op-status") == Some(&code));
-            for operation in operations {
-                let since = operation.get("last-rc-change").and_then(|secs| secs.parse().ok());
-                let Some(since) = since.filter(|secs| *secs > 0) else { continue };
-                list.push(PendingOperation {
-                    resource: history.id().unwrap_or_default().into(),
-                    node: state.get("uname").unwrap_or_default().into(),
-                    action: operation.get("operation").unwrap_or_default().to_owned(),
-                    since: WallTime::from_secs(since),
-                });
-            }
-        }
-    }
-    list
-}
-
 #[cfg(test)]
 mod tests {
+    use model::WallTime;
+
     use super::*;
 
     #[test]
@@ -178,7 +147,7 @@ mod tests {
         let pending =
             r#"<lrm_rsc_op id="web_last_0" operation="start" op-status="-1" last-rc-change="50"/>"#;
         let mut section = StatusSection::default();
-        assert_eq!(section.pending(), []);
+        assert_eq!(section.pending().count(), 0);
         section.follow(Monotonic(0), &with(pending));
         let seen = PendingOperation {
             resource: "web".into(),
@@ -186,11 +155,11 @@ mod tests {
             action: "start".to_owned(),
             since: WallTime::from_secs(50),
         };
-        assert_eq!(section.pending(), [seen]);
+        assert!(section.pending().eq([&seen]));
         section.change(StatusChange::ForgetNode { node: NodeId(1) });
-        assert_eq!(section.pending(), []);
+        assert_eq!(section.pending().count(), 0);
         section.follow(Monotonic(0), &with(pending));
         section.rewrite(|status| *status = Element::new("status"));
-        assert_eq!(section.pending(), []);
+        assert_eq!(section.pending().count(), 0);
     }
 }
