@@ -15,9 +15,6 @@ use super::node_core::NodeCore;
 use super::state::Pending;
 use super::work::Waiting;
 
-/// What the higher node id of a pair waits longer than the lower one before it goes on alone.
-const SECOND_DELAY_MS: u64 = 150;
-
 impl NodeCore {
     pub(super) fn take_view(&mut self, now: Now, view: View, out: &mut Vec<Output>) {
         // the view is another one by itself
@@ -90,13 +87,9 @@ impl NodeCore {
     }
 
     /// The survivor of a pair goes on alone when the other node is confirmed off. Under
-    /// stonith-enabled=false nobody makes sure of that: the lower node id goes on at once, the other one
-    /// a little later.
+    /// stonith-enabled=false nobody makes sure of that, and it goes on as soon as the other one is lost.
     pub(super) fn plan_going_alone(&mut self, now: Now) {
-        let lowest = self.settings.nodelist.keys().next() == Some(&self.settings.me);
-        let at_once = lowest || self.going_alone.other_is_fenced();
-        let delay = if at_once { 0 } else { SECOND_DELAY_MS };
-        self.going_alone.plan(self.must_go_alone().then(|| now.monotonic + delay));
+        self.going_alone.plan(self.must_go_alone().then_some(now.monotonic));
         self.go_alone_when_due(now);
     }
 

@@ -66,6 +66,17 @@ fn the_follower_of_a_pair_that_survives_goes_on_alone() {
     assert_eq!(cluster.home("b"), [other]);
 }
 
+#[test]
+fn either_node_of_a_pair_takes_over_without_a_pause() {
+    for (survivor, lost) in [(NodeId(1), NodeId(2)), (NodeId(2), NodeId(1))] {
+        let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
+        cluster.power_off(lost);
+        cluster.view(&[survivor], true);
+        cluster.run(50);
+        assert_eq!([cluster.home("a"), cluster.home("b")], [[survivor]; 2]);
+    }
+}
+
 /// Both halves of a pair go on alone; `writes` of them write that often meanwhile.
 fn split_pair(writes: &[(u32, u32)]) -> Cluster {
     let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
