@@ -116,10 +116,7 @@ fn lab_init(arguments: &[OsString]) -> ExitCode {
         return fail("usage: systole lab-init NAME DISK READY (the lab calls this)");
     };
     match lab::init::run(&name.to_string_lossy(), Path::new(disk), Path::new(ready)) {
-        Err(error) => {
-            let cause = std::error::Error::source(&error).map(|e| format!(": {e}"));
-            fail(&format!("{error}{}", cause.unwrap_or_default()))
-        }
+        Err(error) => fail(&model::with_causes(&error)),
     }
 }
 

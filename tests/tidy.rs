@@ -409,6 +409,58 @@ fn messages_have_no_words_of_ours() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// What has one home, by the words that a copy would have, with the files that may have them.
+const ONE_HOME: &[(&str, &[&str])] = &[
+    ("Error::source(", &[]),
+    ("strsim::", &["model/src/nearest.rs"]),
+    // the two ways to replace a file sync its directory; the others move what need not outlive a loss of power
+    (
+        "fs::rename(",
+        &[
+            "exec/src/files.rs",
+            "client/src/replace.rs",
+            "membership/src/raft/log_store.rs",
+            "node/src/shell/birth.rs",
+            "exec/src/log/file.rs",
+            "status/src/event_files.rs",
+            "lrmd/src/shell.rs",
+            "lrmd/src/kept.rs",
+            "lab/src/kernels/mod.rs",
+        ],
+    ),
+];
+
+#[test]
+fn small_helpers_are_not_written_again() {
+    let mut wrong = Vec::new();
+    for path in rust_files(&root()).into_iter().filter(|path| !is_test_file(path)) {
+        let (name, text) = (shown(&path), fs::read_to_string(&path).unwrap());
+        for (number, line) in code_lines(&text) {
+            for (words, homes) in ONE_HOME {
+                if line.contains(words) && !homes.contains(&name.as_str()) {
+                    wrong.push(format!("{name}:{}: {words}", number + 1));
+                }
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "use what `model` or `exec::files` has:\n{}", wrong.join("\n"));
+}
+
+#[test]
+fn no_build_needs_protoc() {
+    let locked = fs::read_to_string(root().join("Cargo.lock")).unwrap();
+    assert!(locked.contains("name = \"raft-proto\""));
+    for name in ["protobuf-build", "protobuf-src"] {
+        assert!(!locked.contains(&format!("name = \"{name}\"")), "{name} runs or compiles protoc");
+    }
+}
+
+#[test]
+fn the_unit_of_the_node_daemon_has_the_name_that_agents_order_themselves_by() {
+    let link = fs::read_link(root().join("pcsd/units/corosync.service")).unwrap();
+    assert_eq!(link, Path::new("pacemaker.service"));
+}
+
 #[test]
 fn nothing_is_left_half_done() {
     let marks = [

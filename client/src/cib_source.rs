@@ -87,13 +87,7 @@ impl SourceError {
 
     /// Returns the error with its causes in one line.
     pub fn chain(&self) -> String {
-        let mut text = self.to_string();
-        let mut cause = std::error::Error::source(self);
-        while let Some(error) = cause {
-            text = format!("{text}: {error}");
-            cause = error.source();
-        }
-        text
+        model::with_causes(self)
     }
 }
 

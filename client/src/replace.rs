@@ -1,4 +1,5 @@
-//! Files that are written whole or not at all.
+//! Files that a user names, written whole or not at all. They keep their links and permissions; the files of the daemons
+//! get fixed ones, from [`exec::files`].
 
 use std::fs;
 use std::io::{self, Read as _, Write as _};
@@ -52,7 +53,12 @@ pub fn replace_with_mode(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()>
     if stored.is_err() {
         let _nothing_to_remove = fs::remove_file(&temporary);
     }
-    stored
+    stored?;
+    match exec::files::sync_directory(directory) {
+        // a user may write into a directory that they may not read; the file is in its place all the same
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(()),
+        synced => synced,
+    }
 }
 
 /// Writes new text into a file that stays the same file: its owner, its mode, its hard links and

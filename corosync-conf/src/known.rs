@@ -268,7 +268,7 @@ fn unknown(
     known: impl Iterator<Item = &'static str>,
     problems: &mut Vec<Problem>,
 ) {
-    problems.push(match closest(word, known) {
+    problems.push(match model::nearest(word, known) {
         Some(near) => Problem::error(
             line,
             format!("unknown {what} '{word}' in {place}; did you mean '{near}'?"),
@@ -302,7 +302,7 @@ fn check_value(setting: &Setting, kind: Kind, problems: &mut Vec<Problem>) {
             if words.iter().any(|word| value.eq_ignore_ascii_case(word)) {
                 return;
             }
-            match closest(value, words.iter().copied()) {
+            match model::nearest(value, words.iter().copied()) {
                 Some(near) => format!("{}; did you mean '{near}'?", listed(words)),
                 None => listed(words),
             }
@@ -320,59 +320,5 @@ fn listed(words: &[&str]) -> String {
             format!("{} or '{last}'", first.join(", "))
         }
         [] => String::new(),
-    }
-}
-
-/// Returns the known word that `word` was probably meant to be: a slip or two away.
-pub fn closest<'a>(word: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    // Short words are near to everything, so they may differ in one letter only.
-    let allowed = if word.chars().count() <= 4 { 1 } else { 2 };
-    known
-        .map(|candidate| (distance(word, candidate), candidate))
-        .filter(|(distance, _)| *distance <= allowed)
-        .min_by_key(|(distance, _)| *distance)
-        .map(|(_, candidate)| candidate)
-}
-
-/// Counts the letters to insert, drop, change or swap with a neighbour; case, `-` and `_` are equal.
-fn distance(one: &str, two: &str) -> usize {
-    let fold = |text: &str| -> Vec<char> {
-        text.chars().map(|c| if c == '-' { '_' } else { c.to_ascii_lowercase() }).collect()
-    };
-    let (one, two) = (fold(one), fold(two));
-    let mut before: Vec<usize> = Vec::new();
-    let mut above: Vec<usize> = (0..=two.len()).collect();
-    for (i, a) in one.iter().enumerate() {
-        let mut row = vec![i + 1];
-        for (j, b) in two.iter().enumerate() {
-            let mut best = (above[j] + usize::from(a != b)).min(above[j + 1] + 1).min(row[j] + 1);
-            if i > 0 && j > 0 && *a == two[j - 1] && one[i - 1] == *b {
-                best = best.min(before[j - 1] + 1);
-            }
-            row.push(best);
-        }
-        before = std::mem::replace(&mut above, row);
-    }
-    above[two.len()]
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn slips_of_the_pen_find_their_word() {
-        let known = ["token", "two_node", "transport", "wait_for_all"];
-        for (word, expect) in [
-            ("tokn", Some("token")),
-            ("tokne", Some("token")),
-            ("two-node", Some("two_node")),
-            ("Transport", Some("transport")),
-            ("waitforall", Some("wait_for_all")),
-            ("something", None),
-            ("tk", None),
-        ] {
-            assert_eq!(closest(word, known.into_iter()), expect, "{word}");
-        }
     }
 }

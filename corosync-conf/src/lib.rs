@@ -11,7 +11,6 @@ mod text;
 mod users;
 
 pub use document::{Document, Item, Section, Setting};
-pub use known::closest;
 pub use problem::{ConfError, Problem, Severity};
 pub use settings::{
     Conf, Interface, IpVersion, LINKS_MAX, LinkMode, LogSettings, MCAST_PORT_DEFAULT, NODES_MAX,

@@ -76,7 +76,7 @@ pub(crate) fn agent(name: &str, place: &Place, plan: &mut Plan) -> String {
     }
     let names = || known.iter().filter_map(|agent| agent.split_once(':')).map(|(_, name)| name);
     let longer = names().filter(|known| known.starts_with(name)).min_by_key(|known| known.len());
-    let advice = match longer.or_else(|| cib::validate::nearest(name, names())) {
+    let advice = match longer.or_else(|| model::nearest(name, names())) {
         Some(near) => {
             format!("Perhaps it is '{near}': write that in the old file and repeat the import")
         }

@@ -22,17 +22,6 @@ pub(crate) fn complain(text: &str) -> ExitCode {
     ExitCode::FAILURE
 }
 
-/// Returns an error with all its causes.
-pub(crate) fn whole(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(next) = cause {
-        text = format!("{text}: {next}");
-        cause = next.source();
-    }
-    text
-}
-
 #[allow(clippy::disallowed_methods, reason = "the lab has no executor to block")]
 pub(crate) fn pause(time: Duration) {
     std::thread::sleep(time);
@@ -67,7 +56,7 @@ impl Command {
             return match inside(&options) {
                 Ok(true) => ExitCode::SUCCESS,
                 Ok(false) => ExitCode::FAILURE,
-                Err(error) => complain(&whole(&error)),
+                Err(error) => complain(&model::with_causes(&error)),
             };
         }
         if let Err(error) = enter::check() {

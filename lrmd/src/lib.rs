@@ -54,8 +54,7 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
     match runtime.block_on(serve(config)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            let cause = std::error::Error::source(&error).map(|cause| format!(": {cause}"));
-            let text = format!("{error}{}", cause.unwrap_or_default());
+            let text = model::with_causes(&error);
             tracing::error!("{text}");
             exec::notify::failed(&text);
             ExitCode::FAILURE

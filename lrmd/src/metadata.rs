@@ -177,8 +177,8 @@ impl Cache {
         let traits = match found {
             Ok(traits) => Arc::new(traits),
             Err(error) => {
-                let cause = std::error::Error::source(&error).map(ToString::to_string);
-                tracing::warn!(%agent, %error, cause, "changed parameters will lead to restarts");
+                let error = model::with_causes(&error);
+                tracing::warn!(%agent, error, "changed parameters will lead to restarts");
                 Arc::default()
             }
         };

@@ -3,6 +3,9 @@
 const TRUE: [&str; 5] = ["true", "1", "yes", "on", "y"];
 const FALSE: [&str; 5] = ["false", "0", "no", "off", "n"];
 
+/// All spellings, in the order in which messages list them.
+pub const BOOLEANS: [&str; 10] = ["0", "1", "false", "n", "no", "off", "on", "true", "y", "yes"];
+
 /// Reads a boolean, in upper or lower case; other texts, also one with a space, are none.
 pub fn read_boolean(text: &str) -> Option<bool> {
     let is = |word: &&str| text.eq_ignore_ascii_case(word);
@@ -32,6 +35,7 @@ mod tests {
         for text in ["false", "False", "off", "no", "N", "0"] {
             assert_eq!(read_boolean(text), Some(false), "{text}");
         }
+        assert!(super::BOOLEANS.iter().all(|text| read_boolean(text).is_some()));
         for text in ["", "t", "enable", "2", "01", " true", "true ", "nope"] {
             assert_eq!(read_boolean(text), None, "{text}");
         }

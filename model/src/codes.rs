@@ -12,7 +12,7 @@ macro_rules! codes {
 
         impl $name {
             /// Returns the number that goes into histories and exit statuses.
-            pub fn code(self) -> $repr {
+            pub const fn code(self) -> $repr {
                 match self { $(Self::$variant => $number,)* }
             }
 

@@ -1,15 +1,19 @@
 //! The types that all crates share: identities, time, scores, OCF codes, views, operations.
 //!
+//! Beside them are the small helpers that must behave alike everywhere: booleans, "did you mean", causes of errors.
+//!
 //! Values only: nothing here does I/O, reads a clock or decides anything.
 
 pub mod agent_action;
 pub mod boolean;
 pub mod calendar;
+mod causes;
 pub mod codes;
 pub mod fence_agent;
 pub mod group;
 pub mod identity;
 pub mod interval;
+mod nearest;
 pub mod operation;
 pub mod paths;
 pub mod score;
@@ -18,12 +22,14 @@ pub mod time;
 pub mod view;
 
 pub use agent_action::{AgentAction, OperationName};
-pub use boolean::{is_true, read_boolean};
+pub use boolean::{BOOLEANS, is_true, read_boolean};
+pub use causes::with_causes;
 pub use codes::{ExecStatus, ExitCode, OcfCode};
 pub use identity::{
     Authority, BootId, ExecutorId, Generation, Incarnation, NodeId, NodeName, ResourceId, Term,
 };
 pub use interval::Interval;
+pub use nearest::nearest;
 pub use operation::{
     AgentSpec, ExecutorCommand, ExecutorPolicy, ExecutorReport, OpRecord, Operation,
 };

@@ -32,12 +32,9 @@ pub fn is_boolean(text: &str) -> bool {
 
 /// Writes a truth value for Pacemaker as the schema has them; anything else as it stands.
 pub fn schema_boolean(text: &str) -> String {
-    match text.to_lowercase().as_str() {
-        "on" | "y" | "yes" => "true".to_owned(),
-        "off" | "n" | "no" => "false".to_owned(),
-        lower @ ("true" | "false") => lower.to_owned(),
-        _ => text.to_owned(),
-    }
+    // the schema has the two digits, too
+    let word = model::read_boolean(text).filter(|_| !matches!(text, "0" | "1"));
+    word.map_or_else(|| text.to_owned(), |word| word.to_string())
 }
 
 /// What a value must be.
@@ -65,34 +62,7 @@ pub fn bad_value(name: &str, value: &str, wanted: Wanted<'_>) -> Message {
 
 /// Says which of `known` somebody meant who wrote `word`; none when nothing is near.
 pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<String> {
-    let lower = word.to_lowercase();
-    known
-        .into_iter()
-        .map(|candidate| (distance(&lower, &candidate.to_lowercase()), candidate))
-        .filter(|(far, candidate)| *far <= candidate.chars().count().max(2).div_ceil(3))
-        .min_by_key(|(far, _)| *far)
-        .map(|(_, candidate)| candidate.to_owned())
-}
-
-/// Counts the single-letter changes between two words (a swap of neighbours is one).
-fn distance(a: &str, b: &str) -> usize {
-    let a: Vec<char> = a.chars().collect();
-    let b: Vec<char> = b.chars().collect();
-    let mut before: Vec<usize> = Vec::new();
-    let mut last: Vec<usize> = (0..=b.len()).collect();
-    for i in 1..=a.len() {
-        let mut row = vec![i];
-        for j in 1..=b.len() {
-            let change = usize::from(a[i - 1] != b[j - 1]);
-            let mut best = (last[j] + 1).min(row[j - 1] + 1).min(last[j - 1] + change);
-            if i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] {
-                best = best.min(before[j - 2] + 1);
-            }
-            row.push(best);
-        }
-        before = std::mem::replace(&mut last, row);
-    }
-    last.last().copied().unwrap_or(0)
+    model::nearest(word, known).map(str::to_owned)
 }
 
 impl Environment<'_> {

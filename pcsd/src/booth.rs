@@ -20,7 +20,7 @@ pub(crate) fn read(paths: &Paths, name: &str) -> Result<BoothFiles, String> {
     let file = |extension: &str| {
         store::read(&paths.booth_dir().join(format!("{name}.{extension}")))
             .map(Option::unwrap_or_default)
-            .map_err(|error| store::chain(&error))
+            .map_err(|error| model::with_causes(&error))
     };
     let config = String::from_utf8(file("conf")?)
         .map_err(|_| format!("the configuration '{name}' of booth is no text"))?;
@@ -38,7 +38,7 @@ pub(crate) fn write(paths: &Paths, files: &BoothFiles) -> Result<(), String> {
         }
         store::write(&path("conf"), files.config.as_bytes(), PUBLIC)
     })();
-    written.map_err(|error| store::chain(&error))
+    written.map_err(|error| model::with_causes(&error))
 }
 
 #[cfg(test)]

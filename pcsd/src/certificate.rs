@@ -106,7 +106,7 @@ pub(crate) fn check(certificate: &[u8], key: &[u8]) -> Result<CertifiedKey, Stri
     let parsed = parse((certificate, "ssl_cert"), (key, "ssl_key"));
     parsed.and_then(|(chain, key)| pair(chain, key)).map_err(|error| match error {
         CertificateError::Form { what, .. } => format!("this is no usable {what} in PEM"),
-        other => store::chain(&other),
+        other => model::with_causes(&other),
     })
 }
 

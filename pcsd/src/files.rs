@@ -57,7 +57,7 @@ fn secret(paths: &Paths, request: &FileRequest, value: Option<&[u8]>) -> FileOut
 
 /// Turns a failure into an outcome that names the file and the cause.
 fn failed(error: &StoreError) -> FileOutcome {
-    FileOutcome { code: FileCode::Unexpected, message: store::chain(error) }
+    FileOutcome { code: FileCode::Unexpected, message: model::with_causes(error) }
 }
 
 fn done(code: FileCode) -> FileOutcome {

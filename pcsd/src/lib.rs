@@ -86,7 +86,7 @@ pub fn main(args: &[OsString]) -> ExitCode {
     match ended {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            let reason = store::chain(&error);
+            let reason = model::with_causes(&error);
             tracing::error!("{reason}");
             exec::notify::failed(&reason);
             complain(&format!("pcsd: {reason}"));

@@ -135,7 +135,7 @@ impl Remote {
                 tracing::warn!(user = caller.user, name, "not permitted");
                 return Reply { status: 403, body: "Permission denied".to_owned() };
             }
-            Err(error) => return Reply { status: 500, body: store::chain(&error) },
+            Err(error) => return Reply { status: 500, body: model::with_causes(&error) },
         }
         tracing::debug!(user = caller.user, name, "asked");
         // A client that goes away must not leave work half done.
@@ -260,7 +260,7 @@ impl Remote {
         let (Origin::Remote { token } | Origin::Local { token, .. }) = origin;
         let named = match token {
             Some(token) => self.tokens.lock().await.user_of(token).unwrap_or_else(|error| {
-                tracing::error!(error = store::chain(&error), "tokens");
+                tracing::error!(error = model::with_causes(&error), "tokens");
                 None
             }),
             None => None,
@@ -289,7 +289,7 @@ impl Remote {
                 tracing::info!(user, "authorized, gave a token");
                 ok(token)
             }
-            Err(error) => Reply { status: 500, body: store::chain(&error) },
+            Err(error) => Reply { status: 500, body: model::with_causes(&error) },
         }
     }
 
@@ -304,7 +304,7 @@ impl Remote {
             match own {
                 Ok(Ok(true)) => return true,
                 Ok(Ok(false)) | Err(_) => {}
-                Ok(Err(error)) => tracing::error!(error = store::chain(&error), "password"),
+                Ok(Err(error)) => tracing::error!(error = model::with_causes(&error), "password"),
             }
         }
         let member = user == SUPERUSER
@@ -323,7 +323,7 @@ impl Remote {
 
     async fn start(&self) -> Result<String, String> {
         let path = self.paths.corosync_conf();
-        let conf = store::read(&path).map_err(|error| store::chain(&error))?;
+        let conf = store::read(&path).map_err(|error| model::with_causes(&error))?;
         let conf = conf.ok_or_else(|| {
             format!(
                 "'{}' does not exist, this host is no member of a cluster; set one up with \
@@ -363,14 +363,14 @@ impl Remote {
                 tracing::warn!("sbd is not disabled: {error}");
             }
         }
-        files::destroy(&self.paths).map_err(|error| store::chain(&error))?;
+        files::destroy(&self.paths).map_err(|error| model::with_causes(&error))?;
         Ok("Cluster destroyed".to_owned())
     }
 
     fn get_corosync_conf(&self) -> Result<String, String> {
         let path = self.paths.corosync_conf();
         let file = path.display().to_string();
-        let bytes = store::read(&path).map_err(|error| store::chain(&error))?;
+        let bytes = store::read(&path).map_err(|error| model::with_causes(&error))?;
         let bytes = bytes.ok_or_else(|| format!("'{file}' does not exist"))?;
         corosync_conf::decode(&bytes, &file).map_err(|error| error.to_string())
     }
@@ -383,7 +383,7 @@ impl Remote {
         files::check_corosync_conf(text.as_bytes())?;
         let _held = self.files.lock().await;
         store::write(&self.paths.corosync_conf(), text.as_bytes(), PUBLIC)
-            .map_err(|error| store::chain(&error))?;
+            .map_err(|error| model::with_causes(&error))?;
         Ok("Succeeded".to_owned())
     }
 
@@ -420,12 +420,12 @@ impl Remote {
         let change: KnownHostsChange = form.json()?;
         let _held = self.files.lock().await;
         let path = self.paths.pcsd_known_hosts();
-        let text = store::read_text(&path).map_err(|error| store::chain(&error))?;
+        let text = store::read_text(&path).map_err(|error| model::with_causes(&error))?;
         let mut hosts = KnownHosts::parse(&text.unwrap_or_default())
-            .map_err(|error| format!("{}: {}", path.display(), store::chain(&error)))?;
+            .map_err(|error| format!("{}: {}", path.display(), model::with_causes(&error)))?;
         hosts.change(change.known_hosts_add, &change.known_hosts_remove);
         store::write(&path, hosts.to_text().as_bytes(), SECRET)
-            .map_err(|error| store::chain(&error))?;
+            .map_err(|error| model::with_causes(&error))?;
         Ok(String::new())
     }
 
@@ -440,7 +440,8 @@ impl Remote {
         let (certificate, key) = (form.get("ssl_cert"), form.get("ssl_key"));
         let shown = certificate::check(certificate.as_bytes(), key.as_bytes())?;
         let _held = self.files.lock().await;
-        certificate::keep(&self.paths, certificate, key).map_err(|error| store::chain(&error))?;
+        certificate::keep(&self.paths, certificate, key)
+            .map_err(|error| model::with_causes(&error))?;
         self.certificate.show(shown);
         tracing::info!("a new certificate is shown from now on");
         Ok("Success".to_owned())
@@ -478,14 +479,14 @@ impl Remote {
         tokens
             .accept(SUPERUSER, form.get("token"), seconds.to_string())
             .map(|()| String::new())
-            .map_err(|error| store::chain(&error))
+            .map_err(|error| model::with_causes(&error))
     }
 
     async fn drop_tokens(&self, origin: &Origin, form: &Form) -> Result<String, String> {
         only_root(origin, "take tokens back")?;
         let tokens: Vec<String> = form.json()?;
         let dropped = self.tokens.lock().await.drop_these(&tokens);
-        dropped.map(|number| number.to_string()).map_err(|error| store::chain(&error))
+        dropped.map(|number| number.to_string()).map_err(|error| model::with_causes(&error))
     }
 
     async fn set_password(&self, origin: &Origin, form: &Form) -> Result<String, String> {
@@ -493,7 +494,7 @@ impl Remote {
         let (path, password) = (self.paths.pcsd_password(), form.get("password").to_owned());
         // its derivation takes a while on purpose, and others are served meanwhile
         let set = tokio::task::spawn_blocking(move || password::set(&path, &password)).await;
-        set.map_err(|error| error.to_string())?.map_err(|error| store::chain(&error))?;
+        set.map_err(|error| error.to_string())?.map_err(|error| model::with_causes(&error))?;
         tracing::info!("the password of '{SUPERUSER}' was set");
         Ok(String::new())
     }

@@ -174,7 +174,7 @@ impl SbdDaemon {
 
     fn listen(&self) -> Result<UnixDatagram, String> {
         let path = self.notify_path();
-        store::remove(&path).map_err(|error| store::chain(&error))?;
+        store::remove(&path).map_err(|error| model::with_causes(&error))?;
         UnixDatagram::bind(&path).map_err(|error| format!("cannot use {}: {error}", path.display()))
     }
 

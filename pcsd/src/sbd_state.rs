@@ -29,7 +29,7 @@ pub(crate) fn state(sbd: SbdService, form: &Form) -> Result<SbdState, String> {
 /// Returns the daemon's settings.
 pub(crate) fn settings(paths: &Paths) -> Result<String, String> {
     for path in paths.settings("sbd") {
-        if let Some(text) = store::read_text(&path).map_err(|error| store::chain(&error))? {
+        if let Some(text) = store::read_text(&path).map_err(|error| model::with_causes(&error))? {
             return Ok(text);
         }
     }
@@ -41,7 +41,7 @@ pub(crate) fn set(paths: &Paths, text: &str) -> Result<(), String> {
     sbd::settings::Settings::read(text, "", &sbd::Options::default())?;
     let all = paths.settings("sbd");
     let path = all.iter().find(|path| path.exists()).unwrap_or(&all[0]);
-    store::write(path, text.as_bytes(), PUBLIC).map_err(|error| store::chain(&error))
+    store::write(path, text.as_bytes(), PUBLIC).map_err(|error| model::with_causes(&error))
 }
 
 #[cfg(test)]

@@ -114,7 +114,7 @@ impl Services {
                 } else {
                     store::remove(&marker).map(drop)
                 };
-                noted.map_err(|error| store::chain(&error))
+                noted.map_err(|error| model::with_causes(&error))
             }
         }
     }
@@ -129,7 +129,9 @@ impl Services {
                 let verb = if enabled { "enable" } else { "disable" };
                 systemd.run(&[verb, SBD_UNIT]).await.map(drop)
             }
-            Self::Supervised(_, sbd) => sbd.enable(enabled).map_err(|error| store::chain(&error)),
+            Self::Supervised(_, sbd) => {
+                sbd.enable(enabled).map_err(|error| model::with_causes(&error))
+            }
         }
     }
 

@@ -89,7 +89,7 @@ fn parse(text: &str) -> Result<Settings, (usize, String)> {
                     })?);
                 }
             }
-            "PCSD_DEBUG" => debug = matches!(value, "true" | "1" | "yes" | "on"),
+            "PCSD_DEBUG" => debug = model::is_true(value),
             _ => {}
         }
     }

@@ -87,21 +87,6 @@ pub(crate) fn remove(path: &Path) -> Result<bool, StoreError> {
     }
 }
 
-/// Tells an error with all its causes, in one sentence.
-pub(crate) fn chain(error: &(dyn std::error::Error + 'static)) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        let more = error.to_string();
-        if !text.contains(&more) {
-            text.push_str(": ");
-            text.push_str(&more);
-        }
-        cause = error.source();
-    }
-    text
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -130,7 +115,7 @@ mod tests {
         let blocked = directory.path().join("file");
         write(&blocked, b"", PUBLIC).unwrap();
         let error = write(&blocked.join("below"), b"", PUBLIC).unwrap_err();
-        let text = chain(&error);
+        let text = model::with_causes(&error);
         assert!(text.contains("file/below") && text.contains("exists"), "{text}");
     }
 }

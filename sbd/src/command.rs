@@ -1,6 +1,5 @@
 //! The command line `sbd`.
 
-use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -148,15 +147,10 @@ fn watch(settings: &Settings, paths: &Paths, pid_file: Option<PathBuf>) -> Resul
     })
 }
 
-/// Returns an error with its causes.
-pub(crate) fn whole(error: &DiskError) -> String {
-    error.source().map_or_else(|| error.to_string(), |cause| format!("{error}: {cause}"))
-}
-
 fn open(path: &Path) -> Result<Disk, String> {
     Disk::open(path).map_err(|error| {
         complain(&format!("== disk {} unreadable!", path.display()));
-        whole(&error)
+        model::with_causes(&error)
     })
 }
 
@@ -169,7 +163,7 @@ pub fn create(path: &Path, timeouts: Timeouts, mut say: impl FnMut(&str)) -> Res
         return Err(fault);
     }
     let shown = path.display();
-    let disk = Disk::open(path).map_err(|error| whole(&error))?;
+    let disk = Disk::open(path).map_err(|error| model::with_causes(&error))?;
     let mut uuid = exec::random_id().map_err(|error| error.to_string())?.to_be_bytes();
     // what marks a random identity
     uuid[6] = uuid[6] & 0x0f | 0x40;
@@ -182,7 +176,7 @@ pub fn create(path: &Path, timeouts: Timeouts, mut say: impl FnMut(&str)) -> Res
         header.uuid_text()
     ));
     say(&format!("Initializing {SLOTS} slots on device {device}"));
-    table::create(&disk, &header).map_err(|error| whole(&error))?;
+    table::create(&disk, &header).map_err(|error| model::with_causes(&error))?;
     say(&format!("Device {shown} is initialized."));
     Ok(())
 }
@@ -193,7 +187,7 @@ pub fn create(path: &Path, timeouts: Timeouts, mut say: impl FnMut(&str)) -> Res
 /// The disk fails, or was not made for sbd.
 pub fn dump(path: &Path) -> Result<Vec<String>, String> {
     let header = Disk::open(path).and_then(|disk| table::header(&disk));
-    let header = header.map_err(|error| whole(&error))?;
+    let header = header.map_err(|error| model::with_causes(&error))?;
     let Timeouts { watchdog, allocate, interval, msgwait } = header.timeouts;
     let mut lines = vec![
         format!("==Dumping header on disk {}", path.display()),
@@ -219,13 +213,13 @@ pub fn dump(path: &Path) -> Result<Vec<String>, String> {
 /// # Errors
 /// The disk fails, or was not made for sbd.
 pub fn list(path: &Path) -> Result<Vec<String>, String> {
-    let disk = Disk::open(path).map_err(|error| whole(&error))?;
+    let disk = Disk::open(path).map_err(|error| model::with_causes(&error))?;
     let slots = table::header(&disk).and_then(|header| table::slots(&disk, &header));
     let line = |Slot { number, node, mail }: Slot| {
         let message = mail.message.map_or_else(|code| code.to_string(), |m| m.to_string());
         format!("{number}\t{node}\t{message}\t{}", mail.sender)
     };
-    Ok(slots.map_err(|error| whole(&error))?.into_iter().map(line).collect())
+    Ok(slots.map_err(|error| model::with_causes(&error))?.into_iter().map(line).collect())
 }
 
 fn allocate(path: &Path, node: &str) -> Result<(), String> {
@@ -238,7 +232,8 @@ fn allocate(path: &Path, node: &str) -> Result<(), String> {
     };
     let allocated =
         table::header(&disk).and_then(|header| table::allocate(&disk, &header, node, tries));
-    let (_, Allocated::Before | Allocated::Now) = allocated.map_err(|error| whole(&error))?;
+    let (_, Allocated::Before | Allocated::Now) =
+        allocated.map_err(|error| model::with_causes(&error))?;
     say(&format!("Slot for {node} has been allocated on {shown}."));
     Ok(())
 }
@@ -258,8 +253,10 @@ pub fn send(disks: &[PathBuf], to: &str, message: Message, from: &str) -> Result
         let ends = senders.into_iter().map(thread::ScopedJoinHandle::join);
         ends.map(|end| end.unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
     });
-    let failures: Vec<String> =
-        results.iter().filter_map(|result| result.as_ref().err().map(whole)).collect();
+    let failures: Vec<String> = results
+        .iter()
+        .filter_map(|result| result.as_ref().err().map(|error| model::with_causes(error)))
+        .collect();
     if (disks.len() - failures.len()) * 2 > disks.len() {
         failures.iter().for_each(|failure| complain(&format!("Warning: {failure}")));
         return Ok(());
@@ -269,7 +266,7 @@ pub fn send(disks: &[PathBuf], to: &str, message: Message, from: &str) -> Result
 
 /// Waits for a node to clear a test out of its mailbox.
 fn ping(path: &Path, node: &str, from: &str) -> Result<(), String> {
-    let ping = || {
+    let ping = || -> Result<bool, DiskError> {
         let disk = Disk::open(path)?;
         let header = table::header(&disk)?;
         table::send(&disk, &header, node, Message::Test, from)?;
@@ -295,7 +292,7 @@ fn ping(path: &Path, node: &str, from: &str) -> Result<(), String> {
             Ok(())
         }
         Err(error) => {
-            complain(&whole(&error));
+            complain(&model::with_causes(&error));
             Ok(())
         }
     }

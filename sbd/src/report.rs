@@ -4,11 +4,15 @@ use std::os::unix::net::UnixDatagram;
 use std::path::PathBuf;
 use std::{fs, io};
 
+use exec::files::{self, Keeping};
 use model::{Monotonic, Paths};
 use nix::time::{ClockId, clock_gettime};
 
 use crate::core::ClusterState;
 use crate::layout::Message;
+
+/// What the daemon notes for others on this host is gone with the boot.
+const NOTE: Keeping = Keeping { mode: 0o644, ..Keeping::RUNTIME };
 
 /// Returns the socket of the daemon that watches disks.
 pub fn socket(paths: &Paths) -> PathBuf {
@@ -29,9 +33,7 @@ pub(crate) fn rely(paths: &Paths, guard: Option<Guard>) -> io::Result<()> {
         Some(Guard::Watchdog { seconds, delay_seconds: 0 }) => seconds.to_string(),
         Some(Guard::Watchdog { seconds, delay_seconds }) => format!("{seconds} {delay_seconds}"),
     };
-    let new = file.with_extension("new");
-    fs::write(&new, text)?;
-    fs::rename(new, file)
+    files::replace(&file, text.as_bytes(), NOTE)
 }
 
 /// Tells whether the other nodes relied on a former life of the daemon in this boot.
@@ -71,9 +73,7 @@ fn unguarded_file(paths: &Paths) -> PathBuf {
 /// # Errors
 /// The file cannot be written.
 pub fn note_unguarded(paths: &Paths, nodes: &[String]) -> io::Result<()> {
-    let new = unguarded_file(paths).with_extension("new");
-    fs::write(&new, nodes.join("\n"))?;
-    fs::rename(new, unguarded_file(paths))
+    files::replace(&unguarded_file(paths), nodes.join("\n").as_bytes(), NOTE)
 }
 
 /// Refuses a message that would have no effect, and after which a node that runs on would count as off.

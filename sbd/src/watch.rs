@@ -18,7 +18,7 @@ use model::Paths;
 use nix::sys::signal::{SigSet, Signal};
 use rustix::fs::{FlockOperation, flock};
 
-use crate::command::{pause, whole};
+use crate::command::pause;
 use crate::core::{Effect, Event, Guard};
 use crate::disk::{Disk, DiskError, IsBusy};
 use crate::ending::{delay_seconds, end_host};
@@ -301,7 +301,7 @@ impl Mailbox {
     fn watch(&self, events: &Sender<Event>) {
         loop {
             let Err(error) = self.read_on(events);
-            let why = whole(&error);
+            let why = model::with_causes(&error);
             if events.send(Event::DiskLost { disk: self.number, why }).is_err() {
                 return;
             }

@@ -17,8 +17,7 @@ pub(crate) struct Trouble(pub(crate) String);
 
 impl From<LabError> for Trouble {
     fn from(error: LabError) -> Self {
-        let cause = std::error::Error::source(&error).map(|e| format!(": {e}"));
-        Self(format!("{error}{}", cause.unwrap_or_default()))
+        Self(model::with_causes(&error))
     }
 }
 

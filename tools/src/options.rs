@@ -146,7 +146,7 @@ fn find_long<'s>(name: &str, specs: &'s [Spec]) -> Result<&'s Spec, String> {
         (Some(spec), None) => Ok(spec),
         (Some(_), Some(_)) => Err(format!("option '--{name}' is ambiguous")),
         (None, _) => {
-            let near = cib::validate::nearest(name, specs.iter().map(|spec| spec.1));
+            let near = model::nearest(name, specs.iter().map(|spec| spec.1));
             let hint = near.map(|near| format!("; did you mean --{near}?")).unwrap_or_default();
             Err(format!("unrecognized option '--{name}'{hint}"))
         }

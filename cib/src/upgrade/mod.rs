@@ -11,8 +11,10 @@ mod third_generation;
 
 use std::borrow::Cow;
 
+use model::nearest;
+
 use crate::tree::Element;
-use crate::validate::{SCHEMAS, nearest};
+use crate::validate::SCHEMAS;
 
 pub use schema_features::{Feature, newest_feature};
 pub use third_generation::Fate;

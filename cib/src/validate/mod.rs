@@ -7,20 +7,18 @@
 mod grammar;
 mod sense;
 mod special;
-mod suggest;
 
 use std::collections::BTreeSet;
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::fmt;
 
-use model::Score;
+use model::{Score, nearest};
 
 use crate::tree::{Content, Element};
 use crate::{upgrade, xml};
 use grammar::{Attribute, Count, Kind, Rule, grammar};
 
 pub use sense::sense;
-pub use suggest::nearest;
 
 /// How bad a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

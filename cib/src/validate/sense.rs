@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Interval, read_boolean};
+use model::{Interval, nearest, read_boolean};
 
 use crate::tree::Element;
 
-use super::{Finding, Level, describe, nearest};
+use super::{Finding, Level, describe};
 
 /// Returns what makes no sense in a valid document, in document order.
 pub fn sense(document: &Element) -> Vec<Finding> {

@@ -221,10 +221,8 @@ impl<'a> Parameters<'a> {
     }
 
     fn is_true(&self, name: &str) -> Result<bool, String> {
-        let read = |text: &str| match text.to_ascii_lowercase().as_str() {
-            "yes" | "true" | "on" | "1" => Ok(true),
-            "no" | "false" | "off" | "0" => Ok(false),
-            _ => Err(format!("`{text}` is neither yes nor no")),
+        let read = |text: &str| {
+            model::read_boolean(text).ok_or_else(|| format!("`{text}` is neither yes nor no"))
         };
         Ok(self.with(name, read)?.unwrap_or(false))
     }

@@ -134,7 +134,7 @@ fn object(place: Place, text: &str, plan: &mut Plan) -> Option<Object> {
     }
     let written = words.remove(0);
     let known = OBJECTS.iter().find(|known| **known == written).copied();
-    let Some(kind) = known.or_else(|| cib::validate::nearest(&written, OBJECTS)) else {
+    let Some(kind) = known.or_else(|| model::nearest(&written, OBJECTS)) else {
         plan.say(Kind::Unread, &place, format!("'{written}' is no object of crm"));
         return None;
     };

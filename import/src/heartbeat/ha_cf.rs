@@ -256,7 +256,7 @@ fn directive(written: &str, place: &Place, plan: &mut Plan) -> Option<&'static s
     if let Some(known) = KNOWN.iter().find(|known| **known == written) {
         return Some(known);
     }
-    let near = cib::validate::nearest(written, KNOWN);
+    let near = model::nearest(written, KNOWN);
     match near {
         Some(near) => plan.say(Kind::Corrected, place, format!("'{written}' is read as '{near}'")),
         None => plan.say(Kind::Unread, place, format!("'{written}' is no directive of ha.cf")),

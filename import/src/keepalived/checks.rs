@@ -135,7 +135,7 @@ impl<'a> Checks<'a> {
         if let Some(script) = self.scripts.iter().find(|script| script.name == tracked.name) {
             return Some(script);
         }
-        let near = cib::validate::nearest(&tracked.name, names());
+        let near = model::nearest(&tracked.name, names());
         match near {
             Some(near) => {
                 let text = format!("script '{}' is read as '{near}'", tracked.name);

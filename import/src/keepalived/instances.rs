@@ -153,7 +153,7 @@ impl Instance {
         while let Some(word) = words.next() {
             let value = |words: &mut dyn Iterator<Item = &String>| words.next().cloned();
             let known = ["brd", "broadcast", "dev", "label", "scope"];
-            let near = cib::validate::nearest(word, known);
+            let near = model::nearest(word, known);
             let last = self.addresses.last_mut();
             let (ip, mask) = word.split_once('/').unwrap_or((word, "32"));
             if is_ip(ip) {

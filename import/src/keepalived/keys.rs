@@ -316,7 +316,7 @@ fn key(written: &str, known: &[&'static str]) -> Option<&'static str> {
     let upper = written.to_uppercase();
     let Some((kind, _)) = upper.rsplit_once('_').filter(|(_, end)| ["CHECK", "GET"].contains(end))
     else {
-        return same.copied().or_else(|| cib::validate::nearest(written, known.iter().copied()));
+        return same.copied().or_else(|| model::nearest(written, known.iter().copied()));
     };
     let same = same.copied().or_else(|| {
         let name = match kind {
@@ -330,7 +330,7 @@ fn key(written: &str, known: &[&'static str]) -> Option<&'static str> {
     same.or_else(|| {
         let kind_of = |key: &&'static str| key.rsplit_once('_').map(|(kind, _)| kind);
         let checks = || known.iter().filter(|key| key.ends_with("_CHECK") || key.ends_with("_GET"));
-        let near = cib::validate::nearest(kind, checks().filter_map(kind_of))?;
+        let near = model::nearest(kind, checks().filter_map(kind_of))?;
         checks().find(|key| kind_of(key) == Some(near)).copied()
     })
 }

@@ -92,7 +92,7 @@ impl Config {
             entries.iter().filter(|entry| entry.key == "virtual_server_group").collect();
         for entry in &entries {
             let known = keys::TOP.iter().find(|key| **key == entry.key).copied();
-            let key = known.or_else(|| cib::validate::nearest(&entry.key, keys::TOP));
+            let key = known.or_else(|| model::nearest(&entry.key, keys::TOP));
             if let Some(key) = key.filter(|key| *key != entry.key) {
                 let text = format!("'{}' is read as '{key}', which keepalived did not", entry.key);
                 plan.say(Kind::Corrected, &entry.place, text);

@@ -177,7 +177,7 @@ fn option(written: &str, place: &Place, plan: &mut Plan) -> Option<&'static str>
     if let Some(name) = known().find(|name| *name == written) {
         return Some(name);
     }
-    let near = cib::validate::nearest(written, known());
+    let near = model::nearest(written, known());
     match near {
         Some(near) => plan.say(Kind::Corrected, place, format!("'{written}' is read as '{near}'")),
         None => plan.say(Kind::Unread, place, format!("'{written}' is no option of ldirectord.cf")),
@@ -200,7 +200,7 @@ fn normal(name: &str, value: String, place: &Place, plan: &mut Plan) -> String {
     let first = value.split_whitespace().next().unwrap_or_default();
     let mut plain = if is_word { first.to_lowercase() } else { value.clone() };
     if name == "checktype" && plain.parse::<u32>().is_err() {
-        match cib::validate::nearest(&plain, CHECK_TYPES) {
+        match model::nearest(&plain, CHECK_TYPES) {
             Some(near) => near.clone_into(&mut plain),
             None => {
                 let text = format!("checktype={value}: there are {}", CHECK_TYPES.join(", "));

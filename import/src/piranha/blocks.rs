@@ -176,7 +176,7 @@ fn value(open: &mut [Block], text: &str, place: &Place, plan: &mut Plan) {
     };
     let keys = block.keys();
     let known = keys.iter().find(|key| **key == written).copied();
-    let Some(key) = known.or_else(|| cib::validate::nearest(written, keys.iter().copied())) else {
+    let Some(key) = known.or_else(|| model::nearest(written, keys.iter().copied())) else {
         plan.say(Kind::Unread, place, format!("'{written}' is no key here"));
         return;
     };

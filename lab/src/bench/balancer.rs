@@ -33,7 +33,7 @@ const KEEPALIVED: [usize; 2] = [2, 3];
 /// Installs what is compared.
 pub(crate) fn install() {
     if let Err(error) = crate::install::install(&["keepalived"]) {
-        note(&format!("keepalived is not measured: {}", crate::face::whole(&error)));
+        note(&format!("keepalived is not measured: {}", model::with_causes(&error)));
     }
 }
 

@@ -15,7 +15,7 @@ use services::{SERVICES, Service};
 use crate::arguments::Arguments;
 use crate::cluster::{Cluster, ClusterPlan};
 use crate::enter;
-use crate::face::{Command, complain, note, out, whole};
+use crate::face::{Command, complain, note, out};
 use crate::hosts::{LabError, io_error};
 use crate::install::install;
 use crate::power::PowerSwitch;
@@ -50,7 +50,7 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
         packages.sort_unstable();
         packages.dedup();
         if let Err(error) = install(&packages) {
-            return complain(&whole(&error));
+            return complain(&model::with_causes(&error));
         }
     }
     COMMAND.run(arguments, chosen, |services| run(services))
@@ -97,7 +97,8 @@ fn run(services: &[Service]) -> Result<bool, LabError> {
     out("|---|---|---|");
     let mut failed = 0;
     for service in services {
-        let outcome = try_one(&mut cluster, service).unwrap_or_else(|e| Outcome::Failed(whole(&e)));
+        let outcome = try_one(&mut cluster, service)
+            .unwrap_or_else(|e| Outcome::Failed(model::with_causes(&e)));
         out(&match &outcome {
             Outcome::Works { recovery, failover } => {
                 format!(

@@ -75,7 +75,7 @@ impl Links {
             let (socket, trouble) = match opened {
                 Some(Ok(socket)) => (Some(socket), None),
                 Some(Err(error)) => {
-                    let trouble = in_full(&error);
+                    let trouble = model::with_causes(&error);
                     errors.push(error);
                     (None, Some(trouble))
                 }
@@ -87,25 +87,13 @@ impl Links {
         if links.values().all(|link| link.socket.is_none()) && !errors.is_empty() {
             return Err(errors.swap_remove(0));
         }
-        let troubles = errors.iter().map(in_full).collect();
+        let troubles = errors.iter().map(|error| model::with_causes(error)).collect();
         Ok(Self { links, troubles, unresolved })
     }
 
     pub(super) fn has_unresolved(&self) -> bool {
         self.unresolved
     }
-}
-
-/// Returns an error with its causes.
-fn in_full(error: &LinkError) -> String {
-    let mut text = error.to_string();
-    let mut cause = std::error::Error::source(error);
-    while let Some(inner) = cause {
-        text.push_str(": ");
-        text.push_str(&inner.to_string());
-        cause = inner.source();
-    }
-    text
 }
 
 /// What the thread begins with.
@@ -468,7 +456,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             match sockets::open(&self.conf, node, *link, state.local) {
                 Ok(socket) => (state.socket, state.trouble) = (Some(socket), None),
                 Err(error) => {
-                    let trouble = in_full(&error);
+                    let trouble = model::with_causes(&error);
                     if first {
                         (self.tell)(Notice::Trouble(trouble.clone()));
                     }

@@ -52,6 +52,9 @@ impl Birth {
             true => fs::remove_file(&self.mark),
             false => fs::rename(&self.mark, &self.first),
         };
+        // a mark that came back with a loss of power could begin another log later
+        let done =
+            done.and_then(|()| self.mark.parent().map_or(Ok(()), exec::files::sync_directory));
         tell_failure(done, "the mark of the cluster's birth stays");
     }
 

@@ -58,10 +58,13 @@ pub(crate) fn log_thread(
             let said = match outcome {
                 Ok(written) => LogDone::Written { seq, took_ms: written.took_ms },
                 Err(error @ (AppendError::Full { .. } | AppendError::Doubtful { .. })) => {
-                    LogDone::Failed { seq, error: whole(&error) }
+                    LogDone::Failed { seq, error: model::with_causes(&error) }
                 }
                 Err(error) => {
-                    let error = format!("{}; repair the disk and restart this node", whole(&error));
+                    let error = format!(
+                        "{}; repair the disk and restart this node",
+                        model::with_causes(&error)
+                    );
                     LogDone::Failed { seq, error }
                 }
             };
@@ -85,18 +88,6 @@ fn wait_for_room(store: &LogStore, bytes: u64, done: &mpsc::UnboundedSender<LogD
     while !store.has_room_for(bytes) && !done.is_closed() {
         std::thread::sleep(ROOM_PAUSE);
     }
-}
-
-/// An error with all its causes in one line.
-pub(crate) fn whole(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(next) = cause {
-        text.push_str(": ");
-        text.push_str(&next.to_string());
-        cause = next.source();
-    }
-    text
 }
 
 /// Something to write for people.
@@ -301,7 +292,7 @@ impl Writer {
         let kept = inputs.save(severity, input, now, |worked| self.rest(worked * REST));
         self.inputs = inputs;
         if let Err(error) = kept {
-            tracing::warn!(error = whole(&error), "an input was not kept");
+            tracing::warn!(error = model::with_causes(&error), "an input was not kept");
         }
     }
 

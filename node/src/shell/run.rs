@@ -128,18 +128,18 @@ pub(super) async fn scheduler_task(
     planned: mpsc::Sender<(u64, Result<Plan, String>)>,
 ) {
     if let Err(error) = scheduler.warm() {
-        tracing::error!(error = super::disk::whole(&error), "no scheduler");
+        tracing::error!(error = model::with_causes(&error), "no scheduler");
     }
     while requests.changed().await.is_ok() {
         let Some(request) = requests.borrow_and_update().clone() else { continue };
         let text = request.document.to_xml_compact();
         let answer = scheduler.plan(&text, request.now.0).await;
-        let plan = answer.map_err(|error| super::disk::whole(&error)).and_then(|a| read(&a));
+        let plan = answer.map_err(|error| model::with_causes(&error)).and_then(|a| read(&a));
         if planned.send((request.plan, plan)).await.is_err() {
             return;
         }
         if let Err(error) = scheduler.warm() {
-            tracing::error!(error = super::disk::whole(&error), "no scheduler");
+            tracing::error!(error = model::with_causes(&error), "no scheduler");
         }
     }
 }

@@ -39,7 +39,7 @@ use super::conf::{
     Fatal, cluster_name, fatal, host_name, local_node, nodelist, peer_addresses, read_conf,
     tell_warnings,
 };
-use super::disk::{DECISIONS, log_thread, paper_thread, whole};
+use super::disk::{DECISIONS, log_thread, paper_thread};
 use super::executor_link;
 use super::fence_agents::FenceAgents;
 use super::found;
@@ -165,8 +165,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let conf = read_conf(&paths.corosync_conf())?;
     tell_warnings(&conf);
     let me = local_node(&conf, &paths.corosync_conf())?.clone();
-    let authkey =
-        heartbeat::cluster_key(&conf, &paths.corosync_authkey()).map_err(|e| fatal(whole(&e)))?;
+    let authkey = heartbeat::cluster_key(&conf, &paths.corosync_authkey())
+        .map_err(|e| fatal(model::with_causes(&e)))?;
     if heartbeat::is_other_than_default(&authkey, &paths.corosync_authkey()) {
         tracing::warn!(
             "corosync.conf names another key than the one in {}, which nodes with the first version of Systole use; \
@@ -180,7 +180,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let salt = random_u64()?;
     close_to_others(paths);
     // the store makes its own directory below this one
-    let (store, recovered) = LogStore::open(&paths.cib_dir()).map_err(|e| fatal(whole(&e)))?;
+    let (store, recovered) =
+        LogStore::open(&paths.cib_dir()).map_err(|e| fatal(model::with_causes(&e)))?;
     if let Some(torn) = &recovered.torn {
         tracing::warn!("{torn}");
     }
@@ -198,13 +199,15 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
             .and_then(|text| text.trim().parse().ok())
             .unwrap_or(0),
     };
-    let key = AuthKey::new(&authkey, &cluster_name(&conf)).map_err(|e| fatal(whole(&e)))?;
+    let key =
+        AuthKey::new(&authkey, &cluster_name(&conf)).map_err(|e| fatal(model::with_causes(&e)))?;
     let host_name: NodeName = host_name().into();
     let heartbeats = Heartbeats::start(identity, conf.clone(), key, host_name.clone())
         .await
-        .map_err(|e| fatal(whole(&e)))?;
+        .map_err(|e| fatal(model::with_causes(&e)))?;
     // The name, as for heartbeats: it never changes while anybody runs, the uuid may.
-    let trust = Trust::new(&authkey, &cluster_name(&conf), me.id).map_err(|e| fatal(whole(&e)))?;
+    let trust = Trust::new(&authkey, &cluster_name(&conf), me.id)
+        .map_err(|e| fatal(model::with_causes(&e)))?;
     let (peer_sender, peer_inputs) = mpsc::channel(INBOX_MAX);
     let hello = wire::peer::Hello {
         node: me.id.0,
@@ -402,7 +405,7 @@ fn listen(
     let own: Vec<SocketAddr> =
         known.get(&me.id).into_iter().flat_map(|links| links.values().copied()).collect();
     if let (true, Some(error)) = (own.is_empty(), failed.first()) {
-        return Err(fatal(whole(error)));
+        return Err(fatal(model::with_causes(error)));
     }
     let listening = own.into_iter().map(|address| {
         listener(address).map_err(|error| {

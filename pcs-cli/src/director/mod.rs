@@ -53,7 +53,7 @@ fn usage(command: &'static str) -> Failure {
 
 /// Names a word that is no command, and those that there are.
 fn unknown(area: &str, word: &str, commands: &[&str]) -> Cli {
-    let near = cib::validate::nearest(word, commands.iter().copied());
+    let near = model::nearest(word, commands.iter().copied());
     let near = near.map(|near| format!("; did you mean '{near}'?")).unwrap_or_default();
     fail(format!("'pcs {area}' has no command '{word}', but: {}{near}", commands.join(", ")))
 }

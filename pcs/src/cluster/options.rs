@@ -1,8 +1,6 @@
 //! Options of corosync.conf as commands take them: which there are, what values they take, and
 //! what they are called in the file.
 
-use corosync_conf::closest;
-
 use super::ClusterMessage;
 use crate::message::Message;
 use crate::report::{Report, Severity};
@@ -195,7 +193,7 @@ impl Group {
             let allowed: Vec<String> =
                 self.options.iter().map(|(name, _)| (*name).to_owned()).collect();
             let names = allowed.iter().map(String::as_str);
-            let near = closest(&unknown[0], names).map(str::to_owned);
+            let near = model::nearest(&unknown[0], names).map(str::to_owned);
             reports.push(Report::error(Message::InvalidOptions {
                 names: unknown,
                 allowed,

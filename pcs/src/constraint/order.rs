@@ -19,9 +19,6 @@ pub struct Side {
     pub resource: String,
 }
 
-/// What means yes or no to Pacemaker.
-const BOOLEANS: [&str; 10] = ["0", "1", "false", "n", "no", "off", "on", "true", "y", "yes"];
-
 const KINDS: [&str; 3] = ["Mandatory", "Optional", "Serialize"];
 
 /// Checks what an order is about.
@@ -57,7 +54,7 @@ pub fn add(
         return Err(Failed::because(Message::OptionValueNotAllowed {
             name: "symmetrical".into(),
             value: value.into(),
-            allowed: BOOLEANS.map(str::to_owned).to_vec(),
+            allowed: model::BOOLEANS.map(str::to_owned).to_vec(),
         }));
     }
     if get("score").is_some() {
@@ -183,7 +180,7 @@ pub fn add_sets(
     }
     if let Some(value) = nvset::get(typed, "symmetrical") {
         let good = options::is_boolean(value);
-        env.check_value("symmetrical", value, good, Wanted::Choice(&BOOLEANS));
+        env.check_value("symmetrical", value, good, Wanted::Choice(&model::BOOLEANS));
     }
     if env.has_errors() {
         return Err(Failed::Said);

@@ -322,7 +322,7 @@ impl Shell {
         self.notes = [None, None];
         for daemon in Daemon::ALL {
             if let Err(error) = store::remove(&process::pid_file(&self.paths, daemon)) {
-                tracing::warn!(error = store::chain(&error), "cannot forget a daemon");
+                tracing::warn!(error = model::with_causes(&error), "cannot forget a daemon");
             }
         }
     }

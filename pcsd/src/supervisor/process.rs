@@ -54,7 +54,7 @@ impl Process {
         inputs: &Sender<Input>,
     ) -> io::Result<Self> {
         let given = settings::of_cluster(paths).unwrap_or_else(|error| {
-            tracing::error!("{}; the daemons start without it", store::chain(&error));
+            tracing::error!("{}; the daemons start without it", model::with_causes(&error));
             BTreeMap::new()
         });
         let settings = Settings::read(paths, given.clone());
@@ -76,7 +76,7 @@ impl Process {
         let pid = pid.as_raw_nonzero().get();
         if let Err(error) = note_pid(&pid_file(paths, daemon), pid) {
             // The daemon works all the same; only a restarted pcsd would not know it.
-            tracing::warn!(error = store::chain(&error), "cannot note a daemon's process id");
+            tracing::warn!(error = model::with_causes(&error), "cannot note a daemon's process id");
         }
         let inputs = inputs.clone();
         tokio::spawn(async move {

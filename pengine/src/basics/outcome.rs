@@ -1,31 +1,35 @@
-//! Numbers that tell how an operation went.
+//! The codes of [`model::codes`] as numbers: a history may have numbers that are no known code.
 
 /// Exit statuses with a meaning of their own.
 pub(crate) mod rc {
-    pub(crate) const OK: i32 = 0;
-    pub(crate) const INVALID_PARAM: i32 = 2;
-    pub(crate) const UNIMPLEMENTED: i32 = 3;
-    pub(crate) const NO_PRIVILEGES: i32 = 4;
-    pub(crate) const NOT_INSTALLED: i32 = 5;
-    pub(crate) const NOT_CONFIGURED: i32 = 6;
-    pub(crate) const NOT_RUNNING: i32 = 7;
-    pub(crate) const PROMOTED: i32 = 8;
-    pub(crate) const FAILED_PROMOTED: i32 = 9;
-    pub(crate) const DEGRADED: i32 = 190;
-    pub(crate) const DEGRADED_PROMOTED: i32 = 191;
+    use model::OcfCode;
+
+    pub(crate) const OK: i32 = OcfCode::Ok.code();
+    pub(crate) const INVALID_PARAM: i32 = OcfCode::InvalidParam.code();
+    pub(crate) const UNIMPLEMENTED: i32 = OcfCode::UnimplementFeature.code();
+    pub(crate) const NO_PRIVILEGES: i32 = OcfCode::InsufficientPriv.code();
+    pub(crate) const NOT_INSTALLED: i32 = OcfCode::NotInstalled.code();
+    pub(crate) const NOT_CONFIGURED: i32 = OcfCode::NotConfigured.code();
+    pub(crate) const NOT_RUNNING: i32 = OcfCode::NotRunning.code();
+    pub(crate) const PROMOTED: i32 = OcfCode::RunningPromoted.code();
+    pub(crate) const FAILED_PROMOTED: i32 = OcfCode::FailedPromoted.code();
+    pub(crate) const DEGRADED: i32 = OcfCode::Degraded.code();
+    pub(crate) const DEGRADED_PROMOTED: i32 = OcfCode::DegradedPromoted.code();
 }
 
 /// How an execution went.
 pub(crate) mod exec {
-    pub(crate) const UNKNOWN: i32 = -2;
-    pub(crate) const PENDING: i32 = -1;
-    pub(crate) const DONE: i32 = 0;
-    pub(crate) const CANCELLED: i32 = 1;
-    pub(crate) const ERROR: i32 = 4;
-    pub(crate) const ERROR_HARD: i32 = 5;
-    pub(crate) const ERROR_FATAL: i32 = 6;
-    pub(crate) const NOT_SUPPORTED: i32 = 3;
-    pub(crate) const NOT_INSTALLED: i32 = 7;
-    pub(crate) const NOT_CONNECTED: i32 = 8;
-    pub(crate) const MAX: i32 = 11;
+    use model::ExecStatus;
+
+    pub(crate) const UNKNOWN: i32 = ExecStatus::Unknown.code();
+    pub(crate) const PENDING: i32 = ExecStatus::Pending.code();
+    pub(crate) const DONE: i32 = ExecStatus::Done.code();
+    pub(crate) const CANCELLED: i32 = ExecStatus::Cancelled.code();
+    pub(crate) const ERROR: i32 = ExecStatus::Error.code();
+    pub(crate) const ERROR_HARD: i32 = ExecStatus::ErrorHard.code();
+    pub(crate) const ERROR_FATAL: i32 = ExecStatus::ErrorFatal.code();
+    pub(crate) const NOT_SUPPORTED: i32 = ExecStatus::NotSupported.code();
+    pub(crate) const NOT_INSTALLED: i32 = ExecStatus::NotInstalled.code();
+    pub(crate) const NOT_CONNECTED: i32 = ExecStatus::NotConnected.code();
+    pub(crate) const MAX: i32 = ExecStatus::NoSecrets.code();
 }

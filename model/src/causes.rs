@@ -1,0 +1,50 @@
+//! An error with its causes, in one line.
+
+use std::error::Error;
+
+/// Returns the text of an error followed by those of its causes. A cause that the text has already is not repeated.
+pub fn with_causes(error: &dyn Error) -> String {
+    let mut text = error.to_string();
+    let mut cause = error.source();
+    while let Some(next) = cause {
+        let more = next.to_string();
+        if !text.contains(&more) {
+            text.push_str(": ");
+            text.push_str(&more);
+        }
+        cause = next.source();
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fmt;
+
+    use super::*;
+
+    #[derive(Debug)]
+    struct Failure(&'static str, Option<Box<Failure>>);
+
+    impl fmt::Display for Failure {
+        fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str(self.0)
+        }
+    }
+
+    impl Error for Failure {
+        fn source(&self) -> Option<&(dyn Error + 'static)> {
+            Some(self.1.as_deref()?)
+        }
+    }
+
+    #[test]
+    fn every_cause_is_told_once() {
+        let told = |texts: [&'static str; 3]| {
+            let inner = Failure(texts[1], Some(Box::new(Failure(texts[2], None))));
+            with_causes(&Failure(texts[0], Some(Box::new(inner))))
+        };
+        assert_eq!(told(["no log", "cannot write", "full"]), "no log: cannot write: full");
+        assert_eq!(told(["no log", "cannot write (full)", "full"]), "no log: cannot write (full)");
+    }
+}

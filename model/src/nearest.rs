@@ -1,0 +1,51 @@
+//! "Did you mean …?"
+
+/// Only so many letters of a word are compared: the work grows with the square of its length.
+const LETTERS_MAX: usize = 64;
+
+/// Returns the known word that somebody probably meant, if one is near enough.
+///
+/// One letter in three may be added, dropped, changed or swapped with its neighbour, and three at most. Upper and lower
+/// case are equal, and so are `-` and `_`.
+pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let written = plain(written);
+    let allowed = (written.chars().count() / 3).clamp(1, 3);
+    known
+        .into_iter()
+        .map(|candidate| (strsim::osa_distance(&written, &plain(candidate)), candidate))
+        .filter(|(distance, _)| *distance <= allowed)
+        .min_by_key(|(distance, _)| *distance)
+        .map(|(_, candidate)| candidate)
+}
+
+fn plain(word: &str) -> String {
+    let letters = word.chars().take(LETTERS_MAX).flat_map(char::to_lowercase);
+    letters.map(|letter| if letter == '-' { '_' } else { letter }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::nearest;
+
+    #[test]
+    fn a_mistyped_word_is_recognised_and_another_word_is_not() {
+        let known = ["type", "class", "provider", "token", "two_node", "wait_for_all", "IPaddr2"];
+        for (written, meant) in [
+            ("typo", Some("type")),
+            ("tpye", Some("type")),
+            ("Class", Some("class")),
+            ("provder", Some("provider")),
+            ("tokn", Some("token")),
+            ("tokne", Some("token")),
+            ("two-node", Some("two_node")),
+            ("waitforall", Some("wait_for_all")),
+            ("IPadr2", Some("IPaddr2")),
+            ("banana", None),
+            ("vip", None),
+            ("tk", None),
+            ("", None),
+        ] {
+            assert_eq!(nearest(written, known), meant, "{written}");
+        }
+    }
+}
