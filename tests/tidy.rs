@@ -327,8 +327,7 @@ fn is_test_file(path: &Path) -> bool {
     let text = shown(path);
     text.contains("/tests/")
         || text.starts_with("tests/")
-        || text.ends_with("tests.rs")
-        || text.ends_with("stories.rs")
+        || text.ends_with("/tests.rs")
         || text.ends_with("testing.rs")
         || text.ends_with("simulation.rs")
 }
@@ -459,6 +458,17 @@ fn no_build_needs_protoc() {
 fn the_unit_of_the_node_daemon_has_the_name_that_agents_order_themselves_by() {
     let link = fs::read_link(root().join("pcsd/units/corosync.service")).unwrap();
     assert_eq!(link, Path::new("pacemaker.service"));
+}
+
+#[test]
+fn the_tests_of_a_module_are_in_its_module_tests() {
+    let is_misplaced = |name: &String| {
+        let is_named_so = name.ends_with("_tests.rs") || name.ends_with("_stories.rs");
+        is_named_so && !name.contains("tests/")
+    };
+    let all = rust_files(&root());
+    let wrong: Vec<String> = all.iter().map(|path| shown(path)).filter(is_misplaced).collect();
+    assert!(wrong.is_empty(), "see CONTRIBUTING.md for their place: {}", wrong.join(", "));
 }
 
 #[test]

@@ -625,5 +625,4 @@ fn remove(document: &mut Element, place: &[usize]) -> Result<(), EditError> {
 }
 
 #[cfg(test)]
-#[path = "edit_tests.rs"]
 mod tests;

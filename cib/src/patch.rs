@@ -618,5 +618,4 @@ fn sources(
 }
 
 #[cfg(test)]
-#[path = "patch_tests.rs"]
 mod tests;

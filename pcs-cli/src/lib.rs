@@ -19,8 +19,6 @@ mod director;
 mod disaster_recovery;
 mod element;
 mod excerpts;
-#[cfg(test)]
-mod fuzz_tests;
 mod host;
 pub(crate) mod hosts;
 mod import;
@@ -38,6 +36,8 @@ mod resource;
 pub(crate) mod status;
 mod stonith;
 mod tag;
+#[cfg(test)]
+mod tests;
 mod usage;
 mod without_quorum;
 mod words;

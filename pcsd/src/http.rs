@@ -177,5 +177,4 @@ fn respond(reply: Reply) -> Response<Full<Bytes>> {
 }
 
 #[cfg(test)]
-#[path = "http_tests.rs"]
 mod tests;

@@ -1,4 +1,4 @@
-//! Commands at the border of what is right, each found by running an installed pcs beside ours (`tests/beside`).
+//! Commands at the border of what is right, each found by running an installed pcs beside ours (`tests/compare/pcs`).
 
 use crate::home::Home;
 

@@ -1,4 +1,4 @@
-//! Constraints at the border of what is right, each found by running an installed pcs beside ours (`tests/beside`).
+//! Constraints at the border of what is right, each found by running an installed pcs beside ours (`tests/compare/pcs`).
 
 use crate::borderline::{CLOSING, home, refused};
 

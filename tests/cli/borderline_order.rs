@@ -1,4 +1,4 @@
-//! What is wrong is told in the order an installed pcs tells it (`tests/beside`): who would mend it goes by the first
+//! What is wrong is told in the order an installed pcs tells it (`tests/compare/pcs`): who would mend it goes by the first
 //! line.
 
 use crate::borderline::{CLOSING, addresses, refused};

@@ -1,4 +1,4 @@
-//! Rules that say what cannot be, each as an installed pcs judges them (`tests/beside`).
+//! Rules that say what cannot be, each as an installed pcs judges them (`tests/compare/pcs`).
 
 use crate::borderline::{CLOSING, refused};
 use crate::home::Home;

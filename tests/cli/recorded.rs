@@ -2,7 +2,7 @@
 //! `recorded/*.txt` begins with `$`, the files it works on, and the command.
 //!
 //! A result that changes on purpose is written anew by `BLESS=1 cargo test --test cli recorded`; read it before you
-//! commit it. To add a command, write its first line, compare with the other pcs (`tests/beside`), and bless.
+//! commit it. To add a command, write its first line, compare with the other pcs (`tests/compare/pcs`), and bless.
 
 use std::path::Path;
 

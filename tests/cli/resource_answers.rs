@@ -1,4 +1,4 @@
-//! Answers about resources in groups, clones and tags, each as pcs gives it (`tests/beside`).
+//! Answers about resources in groups, clones and tags, each as pcs gives it (`tests/compare/pcs`).
 
 use crate::borderline::{CLOSING, addresses, refused};
 use crate::home::Home;

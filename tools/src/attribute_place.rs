@@ -175,7 +175,7 @@ impl Place {
 
 #[cfg(test)]
 mod tests {
-    use super::super::resource_tests::document;
+    use super::super::testing::document;
     use super::{Place, Section, node_id};
 
     fn place(section: Section, node: Option<&str>, name: &str) -> Place {

@@ -670,7 +670,7 @@ mod tests {
     use status::{facts, monitor_text};
 
     use super::super::options::Options;
-    use super::super::resource_tests::document;
+    use super::super::testing::document;
     use super::{ALL, SPECS, frame, simple_line, wanted, without_daemonize, xml};
 
     fn words(words: &[&str]) -> Vec<String> {

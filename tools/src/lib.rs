@@ -43,13 +43,13 @@ mod resource_parameters;
 mod resource_places;
 mod resource_queries;
 mod resource_relations;
-#[cfg(test)]
-mod resource_tests;
 mod resource_usage;
 mod simulate_events;
 mod simulate_profile;
 mod simulate_xml;
 mod stonith_admin;
+#[cfg(test)]
+mod testing;
 
 /// A tool: its arguments without its own name in, what the process exits with out.
 pub type Tool = fn(&[String]) -> model::ExitCode;

@@ -312,7 +312,7 @@ pub(super) fn fail_resource(call: &mut Call) -> Result<Said, Answer> {
 #[cfg(test)]
 mod tests {
     use super::super::resource_call::find;
-    use super::super::resource_tests::document;
+    use super::super::testing::document;
     use super::{Operation, by_name, collective, facts, forgotten, headline};
 
     #[test]

@@ -380,7 +380,7 @@ fn wait_until_idle(deadline: Instant) -> Result<(), Answer> {
 #[cfg(test)]
 mod tests {
     use super::super::resource_call::find;
-    use super::super::resource_tests::document;
+    use super::super::testing::document;
     use super::{effective, pair_id};
 
     #[test]

@@ -383,7 +383,7 @@ fn take_away(call: &mut Call, ids: Vec<String>) -> Result<Said, Answer> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::resource_tests::document;
+    use super::super::testing::document;
     use super::{Wish, is_expired, own_constraints};
 
     #[test]

@@ -368,7 +368,7 @@ fn causes(document: &Element, id: &str) -> Vec<(String, Cause)> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::resource_tests::document;
+    use super::super::testing::document;
     use super::{Cause, causes, instance_names, places};
     use ::status::facts;
 

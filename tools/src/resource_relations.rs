@@ -149,7 +149,7 @@ impl<'a> Walk<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::resource_tests::document;
+    use super::super::testing::document;
     use super::{BTreeSet, Side, Walk};
 
     #[test]

@@ -325,5 +325,4 @@ pub fn evaluate(request: &str, old: Option<&str>) -> String {
 }
 
 #[cfg(test)]
-#[path = "attributes_tests.rs"]
 mod tests;

@@ -16,20 +16,14 @@ pub mod controller;
 pub mod entry;
 mod failures;
 mod fencing;
-#[cfg(test)]
-mod fencing_stories;
 pub mod graph;
 pub mod history;
 mod in_flight;
 pub mod interface;
 pub mod journal;
 mod leaving;
-#[cfg(test)]
-mod member_stories;
 mod members;
 pub mod options;
-#[cfg(test)]
-mod plan_stories;
 mod planning;
 mod results;
 pub mod runner;
@@ -38,9 +32,9 @@ mod state;
 pub mod status;
 #[cfg(test)]
 pub(crate) mod testing;
-pub mod waiting;
 #[cfg(test)]
-mod waiting_stories;
+mod tests;
+pub mod waiting;
 
 pub use controller::Controller;
 pub use interface::{Effect, Event, Now};

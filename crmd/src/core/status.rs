@@ -415,5 +415,4 @@ fn identifier(name: &str) -> String {
 }
 
 #[cfg(test)]
-#[path = "status_tests.rs"]
 mod tests;

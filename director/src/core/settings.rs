@@ -450,5 +450,4 @@ fn server(word: &str, drained: &[String]) -> Result<Server, String> {
 }
 
 #[cfg(test)]
-#[path = "settings_tests.rs"]
 mod tests;

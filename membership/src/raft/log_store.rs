@@ -552,5 +552,4 @@ fn is_called_synced(bytes: &[u8], bad: usize) -> bool {
 }
 
 #[cfg(test)]
-#[path = "log_store_tests.rs"]
 mod tests;

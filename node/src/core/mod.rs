@@ -19,15 +19,11 @@ mod events;
 #[cfg(test)]
 mod executor_testing;
 mod fencing;
-#[cfg(test)]
-mod fencing_stories;
 mod inputs;
 mod interface;
 pub mod journal;
 mod leader_check;
 mod leave;
-#[cfg(test)]
-mod leave_stories;
 pub mod message;
 mod names;
 pub mod node_core;
@@ -35,11 +31,11 @@ mod size;
 mod state;
 pub mod store;
 mod store_use;
-#[cfg(test)]
-mod stories;
 pub mod take_over;
 #[cfg(test)]
 pub(crate) mod testing;
+#[cfg(test)]
+mod tests;
 mod votes;
 mod wishes;
 mod without_quorum;

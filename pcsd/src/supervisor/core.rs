@@ -499,5 +499,4 @@ fn why(daemon: Daemon, end: End, last_words: Option<String>) -> String {
 }
 
 #[cfg(test)]
-#[path = "core_tests.rs"]
 mod tests;

@@ -9,5 +9,3 @@ pub(crate) mod invalid_order;
 pub(crate) mod migration_order;
 pub(crate) mod probe_order;
 pub(crate) mod propagate;
-#[cfg(test)]
-mod propagate_tests;

@@ -557,3 +557,6 @@ fn intermediate_stop(planned: &mut Planned, first: ActionIx, then: ActionIx, fil
         forbid(planned, then, first);
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -20,16 +20,14 @@ pub mod history;
 mod interface;
 mod limit;
 mod offers;
-#[cfg(test)]
-mod order_stories;
 mod records;
 mod request;
 mod rivals;
 mod self_fencing;
 #[cfg(test)]
-mod stories;
-#[cfg(test)]
 mod testing;
+#[cfg(test)]
+mod tests;
 mod topology;
 mod unfencing;
 

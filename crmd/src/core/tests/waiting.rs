@@ -5,10 +5,10 @@
 
 use model::{BootId, ExecStatus, ExecutorCommand, NodeId, OpRecord};
 
-use super::attributes::Changed;
-use super::interface::Event;
-use super::testing::{World, graph, operation};
-use super::waiting::Waiting;
+use crate::core::attributes::Changed;
+use crate::core::interface::Event;
+use crate::core::testing::{World, graph, operation};
+use crate::core::waiting::Waiting;
 
 /// An action that goes on when its plan is broken off, as the scheduler marks what instances hear
 /// after an operation.

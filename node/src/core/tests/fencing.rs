@@ -3,9 +3,9 @@
 use model::{ExitCode, Incarnation, NodeId};
 use stonithd::core::{Guard, Message};
 
-use super::interface::Input;
-use super::message::{Action, FenceWish, PeerMessage, Target};
-use super::testing::{Cluster, FENCED};
+use crate::core::interface::Input;
+use crate::core::message::{Action, FenceWish, PeerMessage, Target};
+use crate::core::testing::{Cluster, FENCED};
 
 /// Takes the power from the node that a resource runs on; the others notice.
 fn lose_home(cluster: &mut Cluster, resource: &str, nodes: u32) -> (NodeId, Vec<NodeId>) {

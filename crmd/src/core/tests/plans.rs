@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use model::{ExecStatus, ExecutorCommand, NodeId};
 
-use super::attributes::Changed;
-use super::interface::{Cleanup, Effect, Event, Severity, Wish};
-use super::journal::What;
-use super::sight::is_active;
-use super::testing::{CONFIG, World, graph, operation, record};
-use super::waiting::Waiting;
+use crate::core::attributes::Changed;
+use crate::core::interface::{Cleanup, Effect, Event, Severity, Wish};
+use crate::core::journal::What;
+use crate::core::sight::is_active;
+use crate::core::testing::{CONFIG, World, graph, operation, record};
+use crate::core::waiting::Waiting;
 
 #[test]
 fn a_plan_becomes_commands_in_its_order_and_results_become_history() {

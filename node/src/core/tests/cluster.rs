@@ -4,9 +4,9 @@ use crmd::core::attributes::SetAttribute;
 use crmd::core::interface::Duty;
 use model::{ExecutorCommand, ExecutorReport, ExitCode, NodeId};
 
-use super::Input;
-use super::message::{Action, Caller, Change, PeerMessage, Target, ToolRequest};
-use super::testing::{Cluster, FENCED, UNFENCED};
+use crate::core::Input;
+use crate::core::message::{Action, Caller, Change, PeerMessage, Target, ToolRequest};
+use crate::core::testing::{Cluster, FENCED, UNFENCED};
 
 fn property(name: &str) -> String {
     format!(
@@ -230,7 +230,7 @@ fn a_change_whose_answer_was_lost_with_the_link_is_answered_again_and_done_once(
     let epoch =
         |cluster: &Cluster| cib::versions::Version::of(cluster.core(dc).store().committed()).epoch;
     let before = epoch(&cluster);
-    let change = super::message::Change { action: "bump".to_owned(), ..Default::default() };
+    let change = crate::core::message::Change { action: "bump".to_owned(), ..Default::default() };
     cluster.held.insert((dc, at));
     let id = cluster.tool(at, ToolRequest::Change(change));
     cluster.run(50);
@@ -364,7 +364,7 @@ fn a_change_refused_while_office_is_handed_over_does_not_spoil_the_log() {
     cluster.run(5_000);
     assert!(cluster.code(first).is_some() && cluster.code(third).is_some());
     for host in cluster.hosts.values() {
-        assert_eq!(host.core.as_ref().and_then(super::NodeCore::log_stopped), None);
+        assert_eq!(host.core.as_ref().and_then(crate::core::NodeCore::log_stopped), None);
     }
 }
 

@@ -1,5 +1,5 @@
 //! Bundles, alerts, access lists and defaults at the border of what is right, each found by running an installed
-//! pcs beside ours (`tests/beside`).
+//! pcs beside ours (`tests/compare/pcs`).
 
 use crate::borderline::{CLOSING, refused};
 use crate::home::Home;

@@ -2,8 +2,8 @@
 
 use model::{BootId, Incarnation, NodeId};
 
-use super::testing::{World, config, request, target, works};
-use super::{Action, ClientId, Event, Guard, Request, State, Target};
+use crate::core::testing::{World, config, request, target, works};
+use crate::core::{Action, ClientId, Event, Guard, Request, State, Target};
 
 const ONE: &[(&str, &str)] = &[("f", "pcmk_host_list=n1 n2 n3")];
 

@@ -16,7 +16,7 @@
 //! later scores are compared in every profile, and next to nothing is allowed to differ.
 //!
 //! Where Pacemaker itself has changed since 2.1.5 we do as 3.0.2 does: `allowed.rs` knows such differences
-//! by their shape in the plan, `cured.rs` by their shape in the document (`cured_newer.rs` those from 3.0.0), `told.rs` by what the other
+//! by their shape in the plan, `changed_since_2_1.rs` by their shape in the document (`changed_since_3_0.rs` those from 3.0.0), `logged_reasons.rs` by what the other
 //! program says of its own decisions, `listing.rs` those of lists of resources; all have the reasons. `known.txt` lists seeds that differ otherwise.
 //! Function names in scores are not compared; neither are the order of steps and summaries, which name
 //! roles and reasons in the words of their version.
@@ -27,12 +27,14 @@ mod allowed;
 mod altered;
 mod altered_configuration;
 mod altered_status;
+mod changed_since_2_1;
+mod changed_since_3_0;
 mod crossed;
-mod cured;
-mod cured_newer;
+#[path = "../dice.rs"]
 mod dice;
 mod draft;
 mod listing;
+mod logged_reasons;
 mod made_bundles;
 mod made_changes;
 mod made_constraints;
@@ -50,7 +52,6 @@ mod outcome;
 mod profiles;
 mod shrink;
 mod simulated;
-mod told;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -141,7 +142,7 @@ fn run(
             continue;
         };
         if oracle.newer {
-            cured_newer::renew(&mut document);
+            changed_since_3_0::renew(&mut document);
         }
         let events = match compared {
             Compared::Simulation => {
@@ -172,7 +173,9 @@ fn run(
             }
             Verdict::Different(_) => {
                 std::fs::write(directory.join(format!("{seed}.whole.xml")), document.to_xml())?;
-                let Some(small) = cured::unexplained(document, oracle.newer, &mut compare) else {
+                let Some(small) =
+                    changed_since_2_1::unexplained(document, oracle.newer, &mut compare)
+                else {
                     continue;
                 };
                 let path = directory.join(format!("{seed}.xml"));
@@ -308,7 +311,7 @@ fn simulated_difference(
         Ok(after) => after,
         Err(error) => return Verdict::Refused(error.to_string()),
     };
-    let misread = !oracle.newer && cured::without_other_results(&mut after);
+    let misread = !oracle.newer && changed_since_2_1::without_other_results(&mut after);
     match different {
         Some(_) if misread => {
             Verdict::Refused("it takes what had a monitor cancelled for active".to_owned())
@@ -354,7 +357,7 @@ fn difference(
     if oracle.newer {
         return Verdict::Different(different);
     }
-    match told::changed_since(&oracle.name, directory, &text) {
+    match logged_reasons::changed_since(&oracle.name, directory, &text) {
         Some(change) => Verdict::Refused(format!(
             "{} plans this as it did before a change: {change}",
             oracle.name

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 
-use crate::cured::{
+use crate::changed_since_2_1::{
     Kind, colocations, homes, remove_colocations, remove_results, without_hash_order,
     without_hash_order_of_room,
 };

@@ -4,12 +4,12 @@
 
 use model::{BootId, NodeId};
 
-use super::entry::{NodeRecord, RecordState};
-use super::interface::{Effect, Event};
-use super::testing::{
+use crate::core::entry::{NodeRecord, RecordState};
+use crate::core::interface::{Effect, Event};
+use crate::core::testing::{
     World, cluster_event, fence_requests, graph, operation, planned, record, with_nodes,
 };
-use super::waiting::Waiting;
+use crate::core::waiting::Waiting;
 
 #[test]
 fn a_fencing_that_fails_is_said_and_tried_again_after_a_growing_pause() {
@@ -260,7 +260,7 @@ fn with_fencing_a_silent_member_is_not_taken_for_one_that_runs_nothing() {
 #[test]
 fn a_silent_member_is_not_let_go_with_what_it_runs() {
     let mut world = World::formed();
-    let text = with_nodes(super::testing::CONFIG);
+    let text = with_nodes(crate::core::testing::CONFIG);
     world.tell(Event::Config(std::sync::Arc::new(cib::parse(&text).unwrap())));
     world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
     world.tell(Event::Reconnected { node: NodeId(3) });
@@ -281,7 +281,7 @@ fn a_silent_member_is_not_let_go_with_what_it_runs() {
 }
 
 fn with_fencing(world: &mut World) {
-    let text = with_nodes(super::testing::CONFIG)
+    let text = with_nodes(crate::core::testing::CONFIG)
         .replace("value=\"false\"", "value=\"true\"")
         .replace("<group", "<primitive id=\"fence\" class=\"stonith\" type=\"fence_x\"/><group");
     world.tell(Event::Config(std::sync::Arc::new(cib::parse(&text).unwrap())));

@@ -17,7 +17,7 @@
 #![allow(clippy::print_stdout, reason = "a test with a harness of its own tells what it found")]
 
 mod clustertools;
-#[path = "../differential/dice.rs"]
+#[path = "../dice.rs"]
 #[allow(dead_code, reason = "made for the other harness, which throws in more ways")]
 mod dice;
 mod later;
@@ -84,7 +84,7 @@ fn starts() -> PathBuf {
 
 /// Returns the path of a start file: those that were made for this comparison are beside it.
 fn start_file(name: &str) -> PathBuf {
-    let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/beside/starts").join(name);
+    let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compare/pcs/starts").join(name);
     if own.exists() { own } else { starts().join(name) }
 }
 

@@ -2,10 +2,10 @@
 
 use model::{ExitCode, NodeId};
 
-use super::Input;
-use super::message::Action;
-use super::stories::attribute;
-use super::testing::{Cluster, FENCED, UNFENCED};
+use super::cluster::attribute;
+use crate::core::Input;
+use crate::core::message::Action;
+use crate::core::testing::{Cluster, FENCED, UNFENCED};
 
 fn stopped(cluster: &Cluster, resource: &str) -> bool {
     cluster.home(resource).is_empty()

@@ -2,8 +2,8 @@
 
 use model::NodeId;
 
-use super::testing::{World, config, request, target, works};
-use super::{Action, ClientId, Event, Request, Target};
+use crate::core::testing::{World, config, request, target, works};
+use crate::core::{Action, ClientId, Event, Request, Target};
 
 const ANY: &[(&str, &str)] = &[("f", "pcmk_host_check=none")];
 

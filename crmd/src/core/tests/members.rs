@@ -7,14 +7,14 @@ use model::{
     Monotonic, NodeId, OpRecord, Term,
 };
 
-use super::controller::Controller;
-use super::entry::{NodeRecord, RecordState, Watchdog};
-use super::interface::{Duty, Effect, Event, Identity};
-use super::status::{StatusChange, StatusUpdate};
-use super::testing::{
+use crate::core::controller::Controller;
+use crate::core::entry::{NodeRecord, RecordState, Watchdog};
+use crate::core::interface::{Duty, Effect, Event, Identity};
+use crate::core::status::{StatusChange, StatusUpdate};
+use crate::core::testing::{
     World, cluster_event, fence_requests, graph, operation, planned, record, with_nodes,
 };
-use super::waiting::Waiting;
+use crate::core::waiting::Waiting;
 
 #[test]
 fn the_first_plan_waits_for_the_nodelist_and_no_longer_than_dc_deadtime() {
@@ -221,7 +221,7 @@ fn a_node_that_was_removed_is_forgotten_once_it_certainly_runs_nothing() {
     let is_known =
         |world: &World| world.controller.status().children().any(|state| state.id() == Some("2"));
     let mut world = World::formed();
-    let fencing = super::testing::CONFIG.replace("\"false\"", "\"true\"");
+    let fencing = crate::core::testing::CONFIG.replace("\"false\"", "\"true\"");
     world.tell(Event::Config(std::sync::Arc::new(cib::parse(&fencing).unwrap())));
     world.tell(Event::Nodelist(two()));
     assert!(is_known(&world), "it is still here");
@@ -248,7 +248,7 @@ fn a_node_that_is_added_or_removed_has_a_state_for_the_scheduler_while_the_confi
     let is_known =
         |world: &World| world.controller.status().children().any(|state| state.id() == Some("4"));
     let down = || ("down".to_owned(), "down".to_owned());
-    let named = with_nodes(super::testing::CONFIG);
+    let named = with_nodes(crate::core::testing::CONFIG);
     let mut world = World::formed();
     world.tell(config(&named));
     world.tell(list(&[1, 2, 3, 4]));
@@ -271,11 +271,11 @@ fn a_node_that_is_added_or_removed_has_a_state_for_the_scheduler_while_the_confi
 #[test]
 fn a_coordinator_that_is_to_ignore_quorum_acts_as_if_it_had_one() {
     let mut world = World::formed();
-    let config = super::testing::CONFIG.replace(
+    let config = crate::core::testing::CONFIG.replace(
         "<nvpair id=\"o1\"",
         "<nvpair id=\"nq\" name=\"no-quorum-policy\" value=\"ignore\"/><nvpair id=\"o1\"",
     );
-    assert_ne!(config, super::testing::CONFIG);
+    assert_ne!(config, crate::core::testing::CONFIG);
     world.tell(Event::Config(std::sync::Arc::new(cib::parse(&config).unwrap())));
     world.pass(10);
     world.log = false;
@@ -574,7 +574,7 @@ fn nothing_is_started_on_a_node_that_the_log_is_about_to_call_clean() {
 /// Node 3 stood still and comes back while it stops what runs on node 2 by now, or does not.
 fn after_a_standstill(stopping: bool) -> World {
     let mut world = World::formed();
-    let config = with_nodes(super::testing::CONFIG);
+    let config = with_nodes(crate::core::testing::CONFIG);
     world.tell(Event::Config(std::sync::Arc::new(cib::parse(&config).unwrap())));
     let started = |call| record("web", "start", 0, 0, call);
     let mut there = vec![started(4)];

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 
-use crate::{Verdict, cured_newer, shrink};
+use crate::{Verdict, changed_since_3_0, shrink};
 
 /// A kind of difference.
 pub(crate) struct Kind {
@@ -45,7 +45,7 @@ pub(crate) fn unexplained(
     compare: &mut dyn FnMut(&Element) -> Verdict,
 ) -> Option<Element> {
     // each round takes the shape of one kind away for good
-    let kinds = if newer { cured_newer::KINDS } else { KINDS };
+    let kinds = if newer { changed_since_3_0::KINDS } else { KINDS };
     for _ in 0..=kinds.len() {
         let Verdict::Different(whole) = compare(&document) else { return None };
         if depends_on_ids(&document, compare) {

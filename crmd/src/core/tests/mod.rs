@@ -1,0 +1,6 @@
+//! Stories of the controller: what it does when events come in a certain order.
+
+mod fencing;
+mod members;
+mod plans;
+mod waiting;

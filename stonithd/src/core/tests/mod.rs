@@ -1,0 +1,4 @@
+//! Stories of the fencers of a cluster.
+
+mod fencing;
+mod order;
