@@ -391,8 +391,16 @@ fn every_file_says_what_it_is_for() {
 }
 
 /// What messages once said, and nobody outside the project understood.
-const OBSCURE: &[&str] =
-    &["(stale)", "the brain", "the hands", "still at it", "not candidates", "confirm them"];
+const OBSCURE: &[&str] = &[
+    "(stale)",
+    "the brain",
+    "the hands",
+    "still at it",
+    "not candidates",
+    "confirm them",
+    "is void",
+    "cluster's document",
+];
 
 #[test]
 fn messages_have_no_words_of_ours() {

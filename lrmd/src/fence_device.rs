@@ -14,7 +14,7 @@ use model::{AgentAction, ExecStatus, Interval, OcfCode, Operation, ResourceId};
 use crate::agent;
 use crate::core::{Outcome, timed_out};
 
-/// The devices that were started on this node in this life of the executor.
+/// The devices that were started on this node in this incarnation of the executor.
 #[derive(Debug, Default)]
 pub(crate) struct FenceDevices {
     started: Mutex<BTreeSet<ResourceId>>,

@@ -133,7 +133,7 @@ impl Call {
     }
 }
 
-/// Returns the operations a former life left, by call id.
+/// Returns the operations a former incarnation left, by call id.
 pub(crate) fn left_behind(paths: &Paths) -> io::Result<Vec<(i64, Call)>> {
     let entries = match fs::read_dir(paths.operations()) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -170,7 +170,7 @@ pub(crate) fn remember(
     }
 }
 
-/// Returns what former lives remembered. A file that cannot be read is named in the log.
+/// Returns what former incarnations remembered. A file that cannot be read is named in the log.
 pub(crate) fn remembered(paths: &Paths) -> Vec<(ResourceId, Started)> {
     let Ok(entries) = fs::read_dir(paths.started()) else { return Vec::new() };
     let mut all = Vec::new();

@@ -30,7 +30,7 @@ const METADATA_PATIENCE: Duration = Duration::from_secs(2);
 /// How long it may take to fork a runner, also on a busy host.
 const FORK_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// How often the runner of a former life is looked at; it is not our child any more.
+/// How often the runner of a former incarnation is looked at; it is not our child any more.
 const WATCH_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Lines of an agent's output that go to the log for one execution.
@@ -70,7 +70,7 @@ impl Launcher {
         tokio::spawn(async move { task.execute().await });
     }
 
-    /// Waits for an operation of a former life; its end comes as an event.
+    /// Waits for an operation of a former incarnation; its end comes as an event.
     pub(crate) fn watch(&mut self, token: Token, call_id: i64, operation: Arc<Operation>) {
         let task = self.task(token, call_id, operation);
         tokio::spawn(async move { task.take_up().await });

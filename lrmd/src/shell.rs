@@ -106,7 +106,7 @@ pub async fn serve(config: Config) -> Result<(), LrmdError> {
         load,
     };
     shell.resume()?;
-    // Only now: commands come after everything of a former life is known.
+    // Only now: commands come after everything of a former incarnation is known.
     let listener = listen(&paths.socket())?;
     let mut server = tokio::spawn(server::run(listener, inputs));
     tracing::info!(%boot, %executor, "the executor is ready");
@@ -210,7 +210,7 @@ struct Shell {
 }
 
 impl Shell {
-    /// Takes up what a former life left.
+    /// Takes up what a former incarnation left.
     fn resume(&mut self) -> Result<(), LrmdError> {
         for (resource, started) in kept::remembered(&self.paths) {
             self.event(Event::Remembered { resource, started });

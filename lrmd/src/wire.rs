@@ -145,7 +145,7 @@ pub fn to_report(report: proto::Report) -> Result<ExecutorReport, Incomplete> {
         Kind::History(history) => ExecutorReport::History {
             authority: to_authority(history.authority)?,
             boot: BootId(to_id(&history.boot).ok_or(Incomplete("history.boot"))?),
-            executor: ExecutorId(to_id(&history.executor).ok_or(Incomplete("history.hands"))?),
+            executor: ExecutorId(to_id(&history.executor).ok_or(Incomplete("history.executor"))?),
             records: history.records.into_iter().map(to_record).collect::<Result<_, _>>()?,
         },
         Kind::Result(result) => ExecutorReport::Result {
@@ -345,7 +345,7 @@ mod tests {
             op_digest: "d".to_owned(),
             restart: Some((" a ".to_owned(), "e".to_owned())),
             secure: None,
-            origin: "hands".to_owned(),
+            origin: "executor".to_owned(),
         };
         for report in [
             ExecutorReport::History {

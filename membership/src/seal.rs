@@ -1,7 +1,7 @@
 //! Packets sealed with the cluster's key: nobody without it can read, forge, change or repeat one.
 //!
 //! A packet is a header in the clear and an AEAD box over the payload; the header is part of what
-//! the box vouches for. The key of a box belongs to one life of one sender, derived with
+//! the box vouches for. The key of a box belongs to one incarnation of one sender, derived with
 //! HKDF-SHA-256 from authkey, and its nonce is a counter, so no nonce is ever used twice, not even
 //! by a host that was rebooted. Pure: it knows no clock, socket or file.
 
@@ -171,7 +171,7 @@ impl Keyring {
     }
 }
 
-/// Seals what one life of one node sends.
+/// Seals what one incarnation of one node sends.
 #[derive(Debug)]
 pub struct Sealer {
     header: [u8; HEADER_BYTES],
@@ -182,7 +182,7 @@ pub struct Sealer {
 }
 
 impl Sealer {
-    /// Starts sealing for a node's life. There must be one sealer only for each life.
+    /// Starts sealing for a node's incarnation. There must be one sealer only for each incarnation.
     pub fn new(keyring: &Keyring, sender: NodeId, life: Incarnation) -> Self {
         let mut header = [0; HEADER_BYTES];
         header[..4].copy_from_slice(&MAGIC);
@@ -236,7 +236,7 @@ fn nonce(counter: u64) -> Nonce {
 pub struct Opened<'a> {
     /// The node that sealed it.
     pub sender: NodeId,
-    /// The life of it.
+    /// The incarnation of it.
     pub life: Incarnation,
     /// The link it was sealed for.
     pub link: LinkId,

@@ -65,7 +65,7 @@ pub struct NodeStatus {
     pub silent_ms: Option<u64>,
     /// Its boot, where known.
     pub boot: Option<BootId>,
-    /// The life of its node daemon, where known.
+    /// The incarnation of its node daemon, where known.
     pub incarnation: Option<Incarnation>,
     /// `config_version` of its corosync.conf, where known.
     pub conf_version: Option<u64>,

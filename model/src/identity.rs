@@ -124,11 +124,11 @@ random_id! {
     BootId
 }
 random_id! {
-    /// A life of a node's lrmd. Changed = history is gone, resources are perhaps there: probe.
+    /// An incarnation of a node's lrmd. Changed = history is gone, resources are perhaps there: probe.
     ExecutorId
 }
 
-/// A life of a node's daemon. Grows with each start. Changed = its old messages are void, while
+/// An incarnation of a node's daemon. Grows with each start. Changed = its old messages are void, while
 /// resources and operations go on.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,

@@ -15,7 +15,7 @@ pub struct Member {
     pub name: NodeName,
     /// The boot its executor lives in.
     pub boot: BootId,
-    /// The life of its node daemon.
+    /// The incarnation of its node daemon.
     pub incarnation: Incarnation,
 }
 

@@ -188,7 +188,7 @@ fn build_permission(
 /// Makes a role.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn create_role(
     env: &mut Environment<'_>,
     id: &str,
@@ -215,7 +215,7 @@ pub fn create_role(
 /// go too.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn delete_role(env: &mut Environment<'_>, id: &str, with_empty_holders: bool) -> Outcome {
     if find(&env.cib, "acl_role", id).is_none() {
         return Err(Failed::because(not_found(&env.cib, id, "ACL role")));
@@ -256,7 +256,7 @@ fn find_holder(env: &Environment<'_>, who: &str, holder: Holder) -> Outcome<&'st
 /// Gives somebody a role.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn assign(env: &mut Environment<'_>, role: &str, who: &str, holder: Holder) -> Outcome {
     let name = find_holder(env, who, holder)?;
     if find(&env.cib, "acl_role", role).is_none() {
@@ -279,7 +279,7 @@ pub fn assign(env: &mut Environment<'_>, role: &str, who: &str, holder: Holder) 
 /// Takes a role from somebody.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn unassign(
     env: &mut Environment<'_>,
     role: &str,
@@ -306,7 +306,7 @@ pub fn unassign(
 /// Makes a user or a group with roles.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn create_holder(
     env: &mut Environment<'_>,
     who: &str,
@@ -350,7 +350,7 @@ pub fn create_holder(
 /// Deletes a user or a group.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn delete_holder(env: &mut Environment<'_>, who: &str, holder: Holder) -> Outcome {
     let name = holder.element();
     if find(&env.cib, name, who).is_none() {
@@ -363,7 +363,7 @@ pub fn delete_holder(env: &mut Environment<'_>, who: &str, holder: Holder) -> Ou
 /// Adds permissions to a role, which is made when it is missing.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn add_permissions(
     env: &mut Environment<'_>,
     role: &str,
@@ -398,7 +398,7 @@ pub fn add_permissions(
 /// Deletes a permission.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn delete_permission(env: &mut Environment<'_>, id: &str) -> Outcome {
     let is_it = |e: &Element| e.name() == "acl_permission" && e.id() == Some(id);
     if !acls(&env.cib).flat_map(Element::children).any(is_it) {

@@ -146,7 +146,7 @@ fn change(env: &mut Environment<'_>, id: &str, values: &Values, main: &str) {
 /// Makes an alert.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn create(env: &mut Environment<'_>, values: &Values) -> Outcome {
     let path = values.get("path").map(str::to_owned);
     if path.is_none() {
@@ -188,7 +188,7 @@ fn missing(env: &Environment<'_>, id: &str, name: &str, kind: &str) -> Option<Me
 /// Changes an alert.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn update(env: &mut Environment<'_>, id: &str, values: &Values) -> Outcome {
     if let Some(message) = missing(env, id, "alert", "alert") {
         return Err(Failed::because(message));
@@ -200,7 +200,7 @@ pub fn update(env: &mut Environment<'_>, id: &str, values: &Values) -> Outcome {
 /// Removes alerts.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn remove(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     remove_named(env, ids, "alert", "alert")
 }
@@ -238,7 +238,7 @@ fn check_value(env: &mut Environment<'_>, alert: &str, value: &str, besides: &st
 /// Adds a recipient to an alert.
 ///
 /// # Errors
-/// Reported, or said.
+/// The reports or the error say why.
 pub fn add_recipient(
     env: &mut Environment<'_>,
     alert: &str,
@@ -275,7 +275,7 @@ pub fn add_recipient(
 /// Changes a recipient.
 ///
 /// # Errors
-/// Reported, or said.
+/// The reports or the error say why.
 pub fn update_recipient(
     env: &mut Environment<'_>,
     id: &str,
@@ -305,7 +305,7 @@ pub fn update_recipient(
 /// Removes recipients.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn remove_recipients(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     remove_named(env, ids, "recipient", "alert recipient")
 }

@@ -85,7 +85,7 @@ impl Defaults {
 /// Sets values in the only set there is, which is made when there is none.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn update(env: &mut Environment<'_>, kind: Kind, pairs: &Pairs) -> Outcome {
     if pairs.is_empty() {
         return Ok(());
@@ -132,7 +132,7 @@ pub struct NewSet {
 /// Makes a set.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn create(env: &mut Environment<'_>, kind: Kind, new: &NewSet, force: bool) -> Outcome {
     if new.rule.is_some() {
         env.require_schema(schema::OF_RULES);
@@ -238,7 +238,7 @@ fn missing_sets(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcom
 /// Deletes sets.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn delete(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcome {
     missing_sets(env, kind, ids)?;
     env.section(kind.section())
@@ -249,7 +249,7 @@ pub fn delete(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcome 
 /// Changes values of a set.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn update_set(env: &mut Environment<'_>, kind: Kind, id: &str, meta: &Pairs) -> Outcome {
     missing_sets(env, kind, &[id.to_owned()])?;
     if kind == Kind::Resources {

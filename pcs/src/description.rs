@@ -35,7 +35,7 @@ fn kind(element: &Element) -> String {
 /// Returns the description of an element; none where it has none.
 ///
 /// # Errors
-/// Reported: there is no such element, or it can't have one.
+/// There is no such element, or it can't have one.
 pub fn get(env: &mut Environment<'_>, id: &str) -> Outcome<Option<String>> {
     find(env, id).map(|element| element.get("description").map(str::to_owned))
 }
@@ -43,7 +43,7 @@ pub fn get(env: &mut Environment<'_>, id: &str) -> Outcome<Option<String>> {
 /// Writes a description into an element, or takes it away when it is empty.
 ///
 /// # Errors
-/// Reported: there is no such element, or it can't have one.
+/// There is no such element, or it can't have one.
 pub fn set(env: &mut Environment<'_>, id: &str, text: &str) -> Outcome {
     let element = find(env, id)?;
     if text.is_empty() {

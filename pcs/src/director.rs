@@ -67,7 +67,7 @@ fn address(cib: &Element, ip: IpAddr) -> Option<String> {
 /// client is refused.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let known = request.addresses.iter().filter_map(|ip| address(&env.cib, *ip));
     let known: Vec<String> = known.collect();
@@ -125,7 +125,7 @@ fn resource(
 /// Changes parameters of a director.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn change(env: &mut Environment<'_>, id: &str, parameters: Pairs, force: bool) -> Outcome {
     let id = id.to_owned();
     let request = update::Request { id, parameters, force, ..update::Request::default() };
@@ -154,7 +154,7 @@ pub fn parts(cib: &Element, director: &Director) -> Vec<String> {
 /// Deletes a director with its parts.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn remove(env: &mut Environment<'_>, parts: &[String], force: bool) -> Outcome {
     delete::delete(env, parts, false, force)
 }

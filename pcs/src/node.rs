@@ -128,7 +128,7 @@ fn ensure_node(env: &mut Environment<'_>, name: &str) -> Option<String> {
 /// Returns the nodes a command is about.
 ///
 /// # Errors
-/// Said: a name nobody has.
+/// A name nobody has.
 pub fn check_names(env: &mut Environment<'_>, names: &[String]) -> Outcome {
     let known = all_names(&env.cib);
     for name in names {
@@ -143,7 +143,7 @@ pub fn check_names(env: &mut Environment<'_>, names: &[String]) -> Outcome {
 /// Sets an attribute of nodes, or takes it away when the value is empty.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn set_attribute(
     env: &mut Environment<'_>,
     names: &[String],
@@ -221,7 +221,7 @@ pub fn change_attributes(
 /// Changes what a node offers.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn change_utilization(env: &mut Environment<'_>, name: &str, pairs: &Pairs) -> Outcome {
     let found = nodes(&env.cib).into_iter().find(|node| node.uname == name);
     let Some(node) = found else {

@@ -66,7 +66,7 @@ pub enum Sbd {
 /// Sets properties; an empty value takes a property away.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn set(env: &mut Environment<'_>, pairs: &Pairs, force: bool, sbd: Sbd) -> Outcome {
     let set_id = set_id(&env.cib);
     let known = settable(env);

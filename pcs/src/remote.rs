@@ -85,7 +85,7 @@ fn begin(env: &mut Environment<'_>, name: &str, address: Option<&str>) -> String
 /// Adds a remote node: a resource that connects to it.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn add_remote(
     env: &mut Environment<'_>,
     name: &str,
@@ -125,7 +125,7 @@ const GUEST_OPTIONS: [&str; 3] = ["remote-addr", "remote-connect-timeout", "remo
 /// Makes a guest node out of a resource.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn add_guest(env: &mut Environment<'_>, name: &str, id: &str, typed: &Pairs) -> Outcome {
     begin_guest(env, name, typed);
     env.check_names(typed.iter().map(|(n, _)| n.as_str()), &GUEST_OPTIONS, "guest", None);
@@ -195,7 +195,7 @@ fn check_one_match(env: &mut Environment<'_>, text: &str, resources: Vec<String>
 /// address, both match, and `force` removes both.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn remove_remote(env: &mut Environment<'_>, text: &str, force: bool) -> Outcome {
     if !env.live {
         env.warn(Message::NotStoppedBeforeDelete);
@@ -229,7 +229,7 @@ pub fn remove_remote(env: &mut Environment<'_>, text: &str, force: bool) -> Outc
 /// Where these differ for several nodes, all of them match, and `force` changes all.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn remove_guest(env: &mut Environment<'_>, text: &str, force: bool) -> Outcome {
     let mut found: Vec<(String, String)> = resource::primitives(&env.cib)
         .filter_map(|p| {

@@ -36,7 +36,7 @@ pub enum RenameMessage {
 /// Gives a node another name, and warns of places that may mean the node without naming it.
 ///
 /// # Errors
-/// Reported: both names are the same.
+/// Both names are the same.
 pub fn rename_node(env: &mut Environment<'_>, old: &str, new: &str) -> Outcome {
     if old == new {
         env.error(RenameMessage::SameName { node: old.into() }.into());

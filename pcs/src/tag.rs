@@ -35,7 +35,7 @@ pub fn tags(cib: &Element) -> Vec<Tag> {
 /// Returns some tags, or all.
 ///
 /// # Errors
-/// Reported: one of them is not there.
+/// One of them is not there.
 pub fn config(env: &mut Environment<'_>, ids: &[String]) -> Outcome<Vec<Tag>> {
     let all = tags(&env.cib);
     check_there(env, &all, ids);
@@ -99,7 +99,7 @@ fn repeated(ids: &[String]) -> Vec<String> {
 /// Makes a tag.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn create(env: &mut Environment<'_>, id: &str, references: &[String]) -> Outcome {
     env.check_new_id(id, "id");
     if references.iter().any(|reference| reference == id) {
@@ -134,7 +134,7 @@ fn constraints_of(cib: &Element, id: &str) -> Vec<String> {
 /// Removes tags.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn remove(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     for id in ids {
         let constraints = constraints_of(&env.cib, id);
@@ -153,7 +153,7 @@ pub fn remove(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
 /// Changes what a tag names.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn update(
     env: &mut Environment<'_>,
     id: &str,

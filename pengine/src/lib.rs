@@ -1,6 +1,19 @@
 //! The scheduler: one document and one instant in, one plan out.
 //!
 //! Pure and deterministic: it reads no clock, no file and no environment.
+//!
+//! Each phase has a folder and takes what the one before gave:
+//!
+//! 1. `read` turns the document into nodes and resources with their present state.
+//! 2. `constraints` applies locations, colocations, orders and tickets.
+//! 3. `place` chooses a node and a role for each resource.
+//! 4. `actions` makes the operations that lead from the present state to that.
+//! 5. `order` says which actions wait for which, and which cannot run.
+//! 6. `graph` writes the transition graph.
+//!
+//! `state` and `basics` hold the types that the phases share. `report` explains and checks a finished plan, and
+//! `excerpt` leaves out of a document what an answer does not depend on. No phase uses a later one; `tests/tidy.rs`
+//! checks that.
 
 mod actions;
 mod basics;

@@ -1,4 +1,4 @@
-//! Documents that went through bad hands: whatever they say, a plan is made, and made in time.
+//! Damaged documents: whatever they say, a plan is made, and made in time.
 
 use std::fs;
 use std::path::Path;

@@ -36,7 +36,7 @@ pub(crate) fn rely(paths: &Paths, guard: Option<Guard>) -> io::Result<()> {
     files::replace(&file, text.as_bytes(), NOTE)
 }
 
-/// Tells whether the other nodes relied on a former life of the daemon in this boot.
+/// Tells whether the other nodes relied on a former incarnation of the daemon in this boot.
 pub(crate) fn is_relied_on(paths: &Paths) -> bool {
     guard_file(paths).exists()
 }

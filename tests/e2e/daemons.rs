@@ -7,13 +7,13 @@ use nix::sys::signal::{Signal, kill};
 use crate::world::{Told, World, pause, want};
 
 pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
-    ("a_killed_brain_is_back_before_any_peer_declares_a_loss", || {
+    ("a_killed_node_daemon_is_back_before_any_peer_declares_a_loss", || {
         World::tell_formed(3, 1, killed_daemon)
     }),
-    ("a_brain_kept_from_restarting_for_five_seconds_is_a_lost_node", || {
+    ("a_node_daemon_kept_from_restarting_for_five_seconds_is_a_lost_node", || {
         World::tell_formed(3, 1, missing_daemon)
     }),
-    ("killed_hands_neither_repeat_nor_lose_a_start_in_flight", || {
+    ("a_killed_executor_neither_repeats_nor_loses_a_start_in_flight", || {
         World::tell_formed(3, 1, killed_executor)
     }),
     ("an_engine_that_hangs_or_dies_stops_nothing_and_the_next_good_change_heals", || {

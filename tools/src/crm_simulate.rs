@@ -61,7 +61,7 @@ const SPECS: [Spec; 38] = [
 const HELP: &str = "\
 Usage: crm_simulate [OPTION...]
 
-Show what the cluster would do with a document, and what would come of it
+Show what the cluster would do with a CIB, and what would come of it
 
 Operations:
   -R, --run                   Show the actions the cluster would take
@@ -86,11 +86,11 @@ Events:
   -g, -r, -b, -e TICKET       Grant, revoke, suspend or activate a ticket
 
 Data:
-  -x, --xml-file=FILE         Read the document from a file (plain, bzip2 or xz)
+  -x, --xml-file=FILE         Read the CIB from a file (plain, bzip2 or xz)
   -p, --xml-pipe              Read it from standard input
   -L, --live-check            Ask the cluster, or take what CIB_shadow or CIB_file names
-  -I, --save-input=FILE       Store the document that is planned on
-  -O, --save-output=FILE      Store the document that comes of it
+  -I, --save-input=FILE       Store the CIB that is planned on
+  -O, --save-output=FILE      Store the CIB that comes of it
   -G, --save-graph=FILE       Store the transition graph
   -D, --save-dotfile=FILE     Store the graph for graphviz
   -a, --all-actions           With --save-dotfile, show optional actions, too

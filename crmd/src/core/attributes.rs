@@ -128,7 +128,7 @@ pub struct Attributes {
 
 impl Attributes {
     /// Makes a member that knows of no attribute. What it writes before it has heard the others must
-    /// outlive what its former lives wrote: `since` is a time that each life begins later.
+    /// outlive what its former incarnations wrote: `since` is a time that each incarnation begins later.
     pub fn new(me: NodeId, since: u64) -> Self {
         Self {
             me,

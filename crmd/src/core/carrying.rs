@@ -409,7 +409,7 @@ impl Controller {
         }
     }
 
-    /// Takes over what a node says is under way there, and settles what it says has ended.
+    /// Takes over what a node says is under way there, and takes the results of what has ended.
     /// `asked_at` is the number of the join it answers: of commands after that it knew nothing.
     /// Returns how many operations were found that nobody here had sent.
     pub(super) fn take_in_operations(

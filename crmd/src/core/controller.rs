@@ -351,7 +351,7 @@ impl Controller {
             self.want_plan(now, Urgency::Soon, reason);
         }
         if stays && self.members.is_leaving(node) {
-            // the node daemon that had asked to leave is no more, and its next life knows nothing of it
+            // the node daemon that had asked to leave is no more, and its next incarnation knows nothing of it
             self.leave_withdrawn(now, node, out);
         }
     }

@@ -56,7 +56,7 @@ pub struct NodeRecord {
 /// resource until nothing runs there any more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Watchdog {
-    /// The life of the node daemon that said so. A later one may run without it.
+    /// The incarnation of the node daemon that said so. A later one may run without it.
     pub life: Incarnation,
     /// Its time.
     pub watchdog_ms: u64,

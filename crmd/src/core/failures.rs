@@ -172,11 +172,12 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> Began {
         let Some((node, resource)) = resource_on_node(action) else { return Began::Failed };
-        self.forget_everywhere(now, node, &resource, "plan", out);
+        self.forget_history(now, node, &resource, "plan", out);
         Began::Done
     }
 
-    fn forget_everywhere(
+    /// Has the status section and the executor forget a resource on one node, so that it is probed there again.
+    fn forget_history(
         &mut self,
         now: Now,
         node: NodeId,
@@ -212,7 +213,7 @@ impl Controller {
                 continue;
             }
             self.clear_counts(node, &resource, cleanup.operation.as_ref(), out);
-            self.forget_everywhere(now, node, &resource, by, out);
+            self.forget_history(now, node, &resource, by, out);
             cleared.insert(resource);
         }
         if !cleared.is_empty() {

@@ -34,7 +34,7 @@ pub struct Now {
 pub struct Identity {
     /// This node.
     pub me: NodeId,
-    /// Names this life of the controller in transition keys; random, in the usual form of a UUID.
+    /// Names this incarnation of the controller in transition keys; random, in the usual form of a UUID.
     pub uuid: String,
     /// What `dc-version` is to say.
     pub version: String,

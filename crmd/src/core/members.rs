@@ -395,7 +395,7 @@ impl Controller {
         }
     }
 
-    /// Returns the watchdog that a member has in this life of its node daemon.
+    /// Returns the watchdog that a member has in this incarnation of its node daemon.
     fn watchdog_of(&self, node: NodeId) -> Option<Watchdog> {
         let member = self.view.members.get(&node)?;
         let is_of_this_life = |watchdog: &Watchdog| watchdog.life == member.incarnation;

@@ -1,4 +1,4 @@
-//! What the executor reports: results are recorded, settled against the plan, and failures counted.
+//! What the executor reports: results are recorded, matched with the plan, and failures counted.
 
 use model::{
     AgentAction, Authority, ExecStatus, ExecutorCommand, ExecutorReport, NodeId, OcfCode, OpRecord,
@@ -61,7 +61,7 @@ impl Controller {
         }
     }
 
-    /// Records a result and settles what waited for it.
+    /// Records a result and tells the actions that waited for it.
     pub(super) fn operation_ended(
         &mut self,
         now: Now,
@@ -85,7 +85,7 @@ impl Controller {
         // the status section still shows what was before
         let result = self.judge(now, node, record);
         self.record(now, node, record, &result, under_way.as_ref(), out);
-        let is_expected = self.settle(&key, record, &result, under_way.as_ref());
+        let is_expected = self.tell_plan(&key, record, &result, under_way.as_ref());
         if record.action == AgentAction::Notify {
             return; // no plan follows from what an instance makes of a notification
         }
@@ -150,7 +150,7 @@ impl Controller {
     }
 
     /// Tells the plan of a result; returns whether one waited for it.
-    fn settle(
+    fn tell_plan(
         &mut self,
         key: &OperationKey,
         record: &OpRecord,

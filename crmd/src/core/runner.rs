@@ -199,7 +199,7 @@ impl Runner {
         }
     }
 
-    /// Notes that an action went as planned; false when it is unknown or was settled before.
+    /// Notes that an action went as planned; false when it is unknown or has ended before.
     pub fn confirm(&mut self, id: ActionId) -> bool {
         self.finish(id, ActionState::Done)
     }

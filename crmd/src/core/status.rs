@@ -59,7 +59,7 @@ pub enum StatusChange {
         node: NodeId,
         /// In which boot.
         boot: BootId,
-        /// In which life of the executor. The first version calls it so.
+        /// In which incarnation of the executor. The first version calls it so.
         #[serde(rename = "hands")]
         executor: ExecutorId,
         /// What they know; operations under way have the status `Pending`.

@@ -59,7 +59,7 @@ enum Mail {
 struct Letter {
     from: u32,
     to: u32,
-    /// The boot, or the life of the node daemon, it is meant for.
+    /// The boot, or the incarnation of the node daemon, it is meant for.
     life: u128,
     mail: Mail,
 }

@@ -15,7 +15,7 @@ use super::lane::Started;
 pub struct Settings {
     /// This boot.
     pub boot: BootId,
-    /// This life.
+    /// This incarnation.
     pub executor: ExecutorId,
     /// Processors of this node.
     pub cores: usize,
@@ -77,17 +77,17 @@ pub enum Event {
         /// Its traits.
         traits: Arc<AgentTraits>,
     },
-    /// An operation of a former life still runs under its runner, or ended meanwhile. Answered
+    /// An operation of a former incarnation still runs under its runner, or ended meanwhile. Answered
     /// by [`Effect::Watch`]. Told before the first node daemon comes.
     TakenUp {
-        /// Its call id in that life.
+        /// Its call id in that incarnation.
         call_id: i64,
         /// The operation.
         operation: Arc<Operation>,
         /// Milliseconds since it began.
         ran_ms: u64,
     },
-    /// What a former life remembered of a resource it started.
+    /// What a former incarnation remembered of a resource it started.
     Remembered {
         /// The resource.
         resource: ResourceId,
@@ -116,7 +116,7 @@ pub enum Effect {
         /// What to run.
         operation: Arc<Operation>,
     },
-    /// Answer with [`Event::Exited`] when the runner of this call of a former life has ended.
+    /// Answer with [`Event::Exited`] when the runner of this call of a former incarnation has ended.
     Watch {
         /// Names the execution.
         token: Token,
@@ -135,7 +135,7 @@ pub enum Effect {
         /// The operation's number.
         call_id: i64,
     },
-    /// Keep with what a resource was started (`None`: it is stopped) for a later life.
+    /// Keep with what a resource was started (`None`: it is stopped) for a later incarnation.
     Remember {
         /// The resource.
         resource: ResourceId,

@@ -40,7 +40,7 @@ use pace::Pace;
 use results::STUCK_MS;
 use without_daemon::WithoutDaemon;
 
-/// How long it may take to hear from the runner of an operation of a former life, in milliseconds.
+/// How long it may take to hear from the runner of an operation of a former incarnation, in milliseconds.
 const TAKING_UP_MS: u64 = 2_000;
 
 /// Why an execution is being ended.
@@ -307,7 +307,7 @@ impl Executor {
             op_digest: digests.all,
             restart: digests.restart,
             secure: digests.secure,
-            origin: "hands".to_owned(),
+            origin: "executor".to_owned(),
         }
     }
 

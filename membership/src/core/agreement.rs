@@ -137,7 +137,7 @@ impl Search<'_> {
     }
 }
 
-/// Returns a number for a set of nodes in certain lives: equal sets have equal numbers on all
+/// Returns a number for a set of nodes in certain incarnations: equal sets have equal numbers on all
 /// nodes (FNV-1a).
 pub(super) fn digest(members: impl Iterator<Item = (NodeId, BootId, Incarnation)>) -> u64 {
     let mut hash = 0xcbf2_9ce4_8422_2325_u64;

@@ -19,7 +19,7 @@ pub struct Heartbeat {
     pub from: NodeId,
     /// The boot its executor lives in.
     pub boot: BootId,
-    /// The life of its node daemon.
+    /// The incarnation of its node daemon.
     pub incarnation: Incarnation,
     /// Grows with each heartbeat of this incarnation.
     pub sequence: u64,
@@ -93,7 +93,7 @@ pub struct Worth {
 pub struct ContactReport {
     /// The node.
     pub node: NodeId,
-    /// The life of it that is heard.
+    /// The incarnation of it that is heard.
     pub incarnation: Incarnation,
     /// What that node must echo to prove that it hears the sender now.
     pub challenge: u64,
@@ -244,7 +244,7 @@ impl Heartbeat {
                 },
             },
             contacts: {
-                // A node may be named twice: its old life and its new one.
+                // A node may be named twice: its old incarnation and its new one.
                 let count = from.count(2 * NODES_MAX)?;
                 let mut contacts = Vec::with_capacity(count);
                 for _ in 0..count {

@@ -10,18 +10,18 @@ use super::beat::Heartbeat;
 use super::quorum::VoteRules;
 use corosync_conf::{Conf, Transport};
 
-/// Who this node is in this life.
+/// Who this node is in this incarnation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
     /// Its number.
     pub node: NodeId,
     /// The boot its executor lives in.
     pub boot: BootId,
-    /// The life of its node daemon.
+    /// The incarnation of its node daemon.
     pub incarnation: Incarnation,
     /// A random number, unknown outside: from it come the challenges.
     pub seed: u64,
-    /// The highest view number this node remembers from earlier lives; 0 if none.
+    /// The highest view number this node remembers from earlier incarnations; 0 if none.
     pub last_view: u64,
 }
 
@@ -165,7 +165,7 @@ pub enum Effect {
     MemberRestarted {
         /// The member.
         node: NodeId,
-        /// Its new life.
+        /// Its new incarnation.
         incarnation: Incarnation,
     },
     /// A node came or went, as seen from here. A view follows when all agree, or has come already
@@ -198,7 +198,7 @@ pub enum PeerChange {
     Appeared {
         /// Its boot.
         boot: BootId,
-        /// Its life.
+        /// Its incarnation.
         incarnation: Incarnation,
     },
     /// Nothing was heard of it for its token.

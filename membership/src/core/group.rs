@@ -47,9 +47,9 @@ pub struct Group {
     budget: SendBudget,
     sequence: u64,
     last_sent: Option<Heartbeat>,
-    unsaid: bool,
+    has_unsent_news: bool,
     /// Something happened that may change the view, the votes or what our heartbeat says.
-    stirred: bool,
+    has_news: bool,
     /// When to think again though nothing happened.
     wake_at: Option<Monotonic>,
     next_beat: Monotonic,
@@ -75,7 +75,7 @@ pub(super) struct Installed {
 }
 
 impl Group {
-    /// Starts a life; the first tick sends the first heartbeat.
+    /// Starts an incarnation; the first tick sends the first heartbeat.
     pub fn new(me: Identity, conf: GroupConf, now: Monotonic) -> Self {
         let expected = configured_votes(&conf.rules, &conf.votes());
         Self {
@@ -93,8 +93,8 @@ impl Group {
             budget: SendBudget::new(now),
             sequence: 0,
             last_sent: None,
-            unsaid: false,
-            stirred: true,
+            has_unsent_news: false,
+            has_news: true,
             wake_at: None,
             next_beat: now,
             started: now,
@@ -134,24 +134,24 @@ impl Group {
             Event::ConfChanged(conf) => self.reconfigure(now, *conf, out),
             Event::LeaveRequested => {
                 self.leaving_since.get_or_insert(now);
-                self.stirred = true;
+                self.has_news = true;
             }
             Event::Stuck(stuck) => self.stuck = stuck,
             Event::WaitForAllSatisfied => {
                 self.history.wait_for_all_satisfied = true;
-                self.stirred = true;
+                self.has_news = true;
             }
             Event::ExpectedVotes(votes) => {
                 self.history.expect(votes);
-                self.stirred = true;
+                self.has_news = true;
             }
             Event::ServesWithoutQuorum(serves) => self.serves_without_quorum = serves,
         }
         self.expire(now, out);
         self.end_needless_holds(now);
         // Most heartbeats say what the one before said: then there is nothing to think about.
-        self.stirred |= self.wake_at.is_some_and(|at| now >= at);
-        if self.stirred {
+        self.has_news |= self.wake_at.is_some_and(|at| now >= at);
+        if self.has_news {
             // An install may clear the way for the next set; after a few rounds nothing changes any more.
             for _ in 0..4 {
                 if !self.agree(now, out) {
@@ -173,7 +173,7 @@ impl Group {
             .map(|contact| contact.deadline(token))
             .chain(links.filter(|link| link.up).map(|link| link.down_at()))
             .chain(self.wake_at)
-            .chain(self.unsaid.then(|| self.budget.next_at(now)))
+            .chain(self.has_unsent_news.then(|| self.budget.next_at(now)))
             .filter(|at| *at > now)
             .min();
         // What is past was handled; only the beat may be overdue.
@@ -212,7 +212,7 @@ impl Group {
             return;
         }
         // who sends an ordinary heartbeat lists this node, if need be again
-        self.stirred |= self.removed_by.remove(&from);
+        self.has_news |= self.removed_by.remove(&from);
         let Some(peer) = self.peers.get_mut(&from) else {
             self.warn(now, Warning::NotInNodelist { node: from }, out);
             let heartbeat = Heartbeat { to_unlisted: true, ..self.compose(now) };
@@ -224,7 +224,7 @@ impl Group {
             && known.name != *name
         {
             known.name.clone_from(name);
-            self.stirred = true;
+            self.has_news = true;
         }
         let (boot, incarnation) = (heartbeat.boot, heartbeat.incarnation);
         let (theirs, digest) = (heartbeat.conf_version, heartbeat.conf_digest);
@@ -234,15 +234,15 @@ impl Group {
         let in_view = self.installed.as_ref().is_some_and(|i| i.view.members.contains_key(&from));
         match heard {
             Heard::Nothing => {}
-            Heard::News => self.stirred = true,
+            Heard::News => self.has_news = true,
             Heard::Leaving => {
-                self.stirred = true;
+                self.has_news = true;
                 peer.barred |= in_view;
                 out.push(Effect::Peer { node: from, change: PeerChange::Left });
                 self.downscale(from);
             }
-            Heard::NewLife(before) => {
-                self.stirred = true;
+            Heard::NewIncarnation(before) => {
+                self.has_news = true;
                 let same_boot = before.as_ref().is_some_and(|before| before.boot == boot);
                 let left = before.as_ref().is_some_and(|before| before.last.leaving);
                 if before.is_some() && !same_boot && !left {
@@ -280,7 +280,7 @@ impl Group {
         if !newer || !heartbeat.quorate || !self.peers.contains_key(&heartbeat.from) {
             return;
         }
-        self.stirred |= self.removed_by.is_empty();
+        self.has_news |= self.removed_by.is_empty();
         self.removed_by.insert(heartbeat.from);
         let by = self.conf.name_of(heartbeat.from);
         self.warn(now, Warning::Removed { by }, out);
@@ -355,7 +355,7 @@ impl Group {
         }
         self.warned.forget();
         self.removed_by.clear();
-        self.stirred = true;
+        self.has_news = true;
         self.conf = conf;
     }
 
@@ -363,10 +363,10 @@ impl Group {
     fn expire(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let token_ms = self.conf.token_ms;
         for (node, peer) in &mut self.peers {
-            self.stirred |= peer.forget_candidate(now, token_ms);
+            self.has_news |= peer.forget_candidate(now, token_ms);
             let over = peer.contact.as_ref().is_some_and(|c| now >= c.deadline(token_ms));
             if over && let Some(lost) = peer.lose(now) {
-                self.stirred = true;
+                self.has_news = true;
                 let in_view = |i: &Installed| i.view.members.contains_key(node);
                 peer.barred |= self.installed.as_ref().is_some_and(in_view);
                 if !lost.last.leaving {
@@ -403,7 +403,7 @@ impl Group {
             };
             if contact.taken_from > now && (is_needless || anyway) {
                 contact.taken_from = now;
-                self.stirred = true;
+                self.has_news = true;
             }
         }
     }
@@ -419,8 +419,8 @@ impl Group {
             && !theirs.members.contains(&self.me.node)
     }
 
-    /// Returns number and digest of the view a peer is in. Who wanted ours is in it as soon as it
-    /// hears that this node wanted it too, though its heartbeat could not say so yet.
+    /// Returns number and digest of the view a peer is in. A peer that proposed our view counts as
+    /// being in it: it installs the view when it hears our proposal, and only a later heartbeat says so.
     fn view_of(&self, contact: &Contact) -> Option<(u64, u64)> {
         let theirs = contact.last.installed.as_ref().map(|view| (view.number, view.digest));
         let wanted = (contact.last.proposal.number, contact.last.proposal.digest);
@@ -685,17 +685,17 @@ impl Group {
             self.watch_unheard(now, out);
             self.watch_connections(now, out);
         }
-        if !self.stuck && (due || self.stirred || self.unsaid) {
+        if !self.stuck && (due || self.has_news || self.has_unsent_news) {
             let heartbeat = self.compose(now);
             let news = self.last_sent.as_ref() != Some(&heartbeat);
-            self.unsaid = news && !due && !self.budget.take(now);
-            if due || (news && !self.unsaid) {
+            self.has_unsent_news = news && !due && !self.budget.take(now);
+            if due || (news && !self.has_unsent_news) {
                 self.sequence += 1;
                 self.last_sent = Some(heartbeat.clone());
                 self.send(Heartbeat { sequence: self.sequence, ..heartbeat }, out);
             }
         }
-        self.stirred = false;
+        self.has_news = false;
         self.end_leave(now, out);
     }
 

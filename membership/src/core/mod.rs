@@ -4,7 +4,7 @@
 //! # How a view comes about
 //!
 //! 1. **Contact.** A heartbeat names everybody its sender hears, each with a challenge to it and an
-//!    echo of its challenge. A life of a peer counts only after it has echoed our challenge, which
+//!    echo of its challenge. An incarnation of a peer counts only after it has echoed our challenge, which
 //!    is made anew for each contact: no recorded packet can do that (`peer`).
 //! 2. **Silence.** A peer is lost when nothing new was heard of it on any link for the larger of
 //!    both tokens, plus our own lateness since. Lost is lost: it, a reboot and an orderly leave bar
@@ -14,7 +14,7 @@
 //! 4. **Agreement.** A set holds as soon as all its members are seen proposing it with one number,
 //!    the highest any of them named. Who learns that others went on without it first is in a view
 //!    without them. Who is left out by a set that does not come about goes on after half a token.
-//! 5. **Same member.** A new life in the same boot, in contact before the token is over, takes the
+//! 5. **Same member.** A new incarnation in the same boot, in contact before the token is over, takes the
 //!    place of the old one; what others say of its contacts is presumed unchanged meanwhile.
 //! 6. **Votes** are judged from what the members announce, so all come to one verdict (`quorum`).
 #![warn(clippy::wildcard_enum_match_arm)]

@@ -24,9 +24,9 @@ const FLAPS_FORGOTTEN_MS: u64 = 60_000;
 /// What is known of one peer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Peer {
-    /// The life of it that is heard and has proved to hear us.
+    /// The incarnation of it that is heard and has proved to hear us.
     pub(super) contact: Option<Contact>,
-    /// A life of it that has not proved anything yet; may be a replay of old packets.
+    /// An incarnation of it that has not proved anything yet; may be a replay of old packets.
     candidate: Option<Candidate>,
     /// Its links, by number.
     pub(super) links: BTreeMap<LinkId, Link>,
@@ -36,11 +36,11 @@ pub(super) struct Peer {
     pub(super) outbid_since: Option<Monotonic>,
     /// Since when it is heard without hearing us.
     pub(super) deaf_since: Option<Monotonic>,
-    /// The life that was lost last, when, and how often in a row.
+    /// The incarnation that was lost last, when, and how often in a row.
     flaps: Option<(Incarnation, Monotonic, u32)>,
 }
 
-/// A life of a peer that is heard and hears us.
+/// An incarnation of a peer that is heard and hears us.
 #[derive(Clone, Debug)]
 pub(super) struct Contact {
     pub(super) boot: BootId,
@@ -61,7 +61,7 @@ pub(super) struct Contact {
     pub(super) hears_us_since: Monotonic,
     /// It is not taken before this.
     pub(super) taken_from: Monotonic,
-    /// It was taken over from an earlier life in our view; until then its other contacts are
+    /// It was taken over from an earlier incarnation in our view; until then its other contacts are
     /// presumed to be as they were.
     pub(super) presumed_until: Option<Monotonic>,
 }
@@ -87,18 +87,18 @@ pub(super) struct Link {
 /// What a heartbeat meant for its sender's peer.
 #[derive(Debug)]
 pub(super) enum Heard {
-    /// Nothing, or no more than that the known life goes on and has nothing new to say.
+    /// Nothing, or no more than that the known incarnation goes on and has nothing new to say.
     Nothing,
     /// It says something new.
     News,
     /// It began to leave.
     Leaving,
-    /// A new life of it proved that it hears us; the one before, if that was still in contact.
-    NewLife(Option<Box<Contact>>),
+    /// A new incarnation of it proved that it hears us; the one before, if that was still in contact.
+    NewIncarnation(Option<Box<Contact>>),
 }
 
 impl Contact {
-    /// Returns when its silence makes it lost, given our own token.
+    /// Returns when its silence makes it lost. Of our token and its own the longer one counts.
     pub(super) fn deadline(&self, token_ms: u64) -> Monotonic {
         self.heard_at + token_ms.max(self.last.token_ms.into()) + self.grace_ms
     }
@@ -145,8 +145,8 @@ impl Peer {
         Self { links: links.map(|link| (link, Link::default())).collect(), ..Self::default() }
     }
 
-    /// Takes a heartbeat. Only a new heartbeat of a life that has proved to hear us counts as a
-    /// sign of life: a copy of an old one, or of an old life, changes nothing.
+    /// Takes a heartbeat. Only a new heartbeat of an incarnation that has proved to hear us counts as a
+    /// sign of life: a copy of an old one, or of an old incarnation, changes nothing.
     pub(super) fn hear(
         &mut self,
         now: Monotonic,
@@ -245,7 +245,7 @@ impl Peer {
         }
         self.links.entry(link).or_default().hear(now, contact.last.sequence);
         self.candidate = None;
-        Heard::NewLife(self.contact.replace(contact).map(Box::new))
+        Heard::NewIncarnation(self.contact.replace(contact).map(Box::new))
     }
 
     /// Tells whether it is heard but does not show that it hears us.

@@ -57,7 +57,7 @@ pub enum Notice {
     MemberRestarted {
         /// The member.
         node: NodeId,
-        /// Its new life.
+        /// Its new incarnation.
         incarnation: Incarnation,
     },
     /// A node came or went, as seen from here.

@@ -143,7 +143,7 @@ fn a_thread_that_ends_without_a_word_is_lost_after_the_token() {
     };
     assert!(silent_ms >= 1_000, "{silent_ms}");
     one.wait_for_view(1);
-    // A new life of the same boot joins again.
+    // A new incarnation of the same boot joins again.
     let two = start(&conf, 2, 2, 1);
     one.wait_for_view(2);
     two.wait_for_view(2);

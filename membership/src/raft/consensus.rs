@@ -187,7 +187,7 @@ pub struct Consensus {
     pub(super) candidate: bool,
     /// The term in which the licence marker was last proposed.
     pub(super) marker_proposed: u64,
-    /// Nodes that left in order and are still here: in which life, and since when.
+    /// Nodes that left in order and are still here: in which incarnation, and since when.
     pub(super) lingering: BTreeMap<NodeId, (u64, Monotonic)>,
     /// The disk is too slow to lead until then.
     pub(super) slow_until: Monotonic,
@@ -443,7 +443,7 @@ impl Consensus {
         }
     }
 
-    /// Returns what names an entry as one of this life's.
+    /// Returns what names an entry as one of this incarnation's.
     pub(super) fn context(&self, id: RequestId) -> Context {
         Context {
             node: self.config.node.0,
@@ -669,7 +669,7 @@ impl Consensus {
         self.raw.as_ref().map_or(0, |raw| raw.raft.raft_log.last_index())
     }
 
-    /// Tells whether a handshake with this peer at the present lineage succeeded in this life.
+    /// Tells whether a handshake with this peer at the present lineage succeeded in this incarnation.
     pub fn has_met(&self, node: NodeId) -> bool {
         self.peers.get(&node).is_some_and(|peer| peer.met)
     }

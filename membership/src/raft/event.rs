@@ -11,9 +11,9 @@ use super::record::Record;
 pub struct Config {
     /// This node.
     pub node: NodeId,
-    /// This life of the node daemon; grows with each start.
+    /// This incarnation of the node daemon; grows with each start.
     pub incarnation: Incarnation,
-    /// A random number, another one in each life: names a store that is made in this life.
+    /// A random number, another one in each incarnation: names a store that is made in this incarnation.
     pub salt: u64,
     /// All nodes of corosync.conf: who votes when the log is born, and who is wished for later.
     pub nodelist: BTreeSet<NodeId>,
@@ -129,7 +129,7 @@ pub enum Effect {
     /// what became of it with `SnapshotSent` where `snapshot` is set, else `Unreachable` on
     /// failure. May be as large as a document.
     Send { to: NodeId, bytes: Vec<u8>, snapshot: bool },
-    /// Apply this entry. Every entry is told once in a life, in order, gaps in `index` are the
+    /// Apply this entry. Every entry is told once in an incarnation, in order, gaps in `index` are the
     /// core's own entries. `proposal` is set where this core's caller proposed it.
     Commit {
         index: u64,

@@ -307,7 +307,7 @@ impl LogStore {
         segment.end += len;
         if sync {
             if let Err(source) = segment.file.sync_data() {
-                // The kernel may take for written what it could not write, and show it to the next life.
+                // The kernel may take for written what it could not write, and show it to the next incarnation.
                 let forget = PosixFadviseAdvice::POSIX_FADV_DONTNEED;
                 posix_fadvise(&segment.file, 0, 0, forget).ok();
                 return Err(refused("sync", segment.path.clone(), source));

@@ -1,10 +1,9 @@
-//! Sessions with peers: every message carries both lives and sessions, so that nothing old counts;
+//! Sessions with peers: every message carries both incarnations and sessions, so that nothing old counts;
 //! a session begins with a handshake that compares lineages and decides who gives way.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Monotonic, NodeId, View};
-use prost::Message as _;
 use prost::Message as _;
 use raft::eraftpb;
 
@@ -22,7 +21,7 @@ const ANSWER_MS: u64 = 20;
 /// A larger message is no message: the largest entry, and room for a document beside it.
 const PACKET_BYTES_MAX: usize = 3 * super::consensus::ENTRY_BYTES_MAX;
 
-/// One side of a session: a life and a number in it.
+/// One side of a session: an incarnation and a number in it.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub(super) struct Token {
     #[prost(uint64, tag = "1")]
@@ -94,7 +93,7 @@ pub(super) struct Replica {
     pub(super) lineage: u64,
     /// Its latest greeting that was proven fresh, and under which token.
     heard: Option<(Token, Greeting)>,
-    /// A handshake succeeded at the present lineage in this life.
+    /// A handshake succeeded at the present lineage in this incarnation.
     pub(super) met: bool,
     greeted: Option<Monotonic>,
 }
@@ -110,7 +109,7 @@ impl Replica {
         self.heard.as_ref().map(|(_, greeting)| greeting)
     }
 
-    /// Returns the life it greeted from.
+    /// Returns the incarnation it greeted from.
     pub(super) fn incarnation(&self) -> Option<u64> {
         self.heard.as_ref().map(|(token, _)| token.incarnation)
     }
@@ -483,7 +482,7 @@ impl Consensus {
         let first = greeting.lineage.first();
         let witnessed = first.and_then(|a| a.witnesses.get(&me.0));
         if greeting.lineage.len() == 1 && witnessed == Some(&self.config.incarnation.0) {
-            // It counted this very life, which has promised nothing to anybody yet.
+            // It counted this very incarnation, which has promised nothing to anybody yet.
             let witnesses = first.map(|a| a.witnesses.clone()).unwrap_or_default();
             self.be_born(witnesses, out);
         } else if !greeting.untouched && !greeting.blank {
@@ -555,7 +554,7 @@ impl Consensus {
         others.filter(|node| !ready(node)).copied().collect()
     }
 
-    /// Returns the lives of all that are present and empty, once that is the whole nodelist.
+    /// Returns the incarnations of all that are present and empty, once that is the whole nodelist.
     pub(super) fn birth_witnesses(&self) -> Option<BTreeMap<u32, u64>> {
         if !self.is_listed() || !self.birth_waits_for().is_empty() {
             return None;
@@ -571,7 +570,7 @@ impl Consensus {
     }
 
     /// Tells whether this node's birth came to nothing: all others are here, none went on, and one
-    /// that is empty was not counted in this life.
+    /// that is empty was not counted in this incarnation.
     pub(super) fn is_stillborn(&self) -> bool {
         let me = self.config.node;
         if !self.is_untouched() || self.config.nodelist.is_empty() {

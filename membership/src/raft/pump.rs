@@ -165,7 +165,7 @@ impl Consensus {
         if let Err(error) = raw.apply_conf_change(change) {
             // The same on every node, so an answer: the configuration stays as it was.
             out.push(Effect::Warn(format!(
-                "a change of who votes was not possible and is void: {error}"
+                "the voters of the log could not be changed, and stay as they are: {error}"
             )));
             return;
         }

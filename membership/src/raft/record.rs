@@ -194,7 +194,7 @@ pub struct OwnState {
     /// Which store each node was taken in with.
     #[prost(btree_map = "uint32, uint64", tag = "4")]
     pub stores: BTreeMap<u32, u64>,
-    /// Nodes that left in order, and the life they left in.
+    /// Nodes that left in order, and the incarnation they left in.
     #[prost(btree_map = "uint32, uint64", tag = "5")]
     pub departed: BTreeMap<u32, u64>,
 }
@@ -217,7 +217,7 @@ pub struct Ancestor {
     /// Whether nobody made sure that the other node was off.
     #[prost(bool, tag = "5")]
     pub unlicensed: bool,
-    /// At a birth without a mark: the lives that were there, each with an empty store.
+    /// At a birth without a mark: the incarnations that were there, each with an empty store.
     #[prost(btree_map = "uint32, uint64", tag = "6")]
     pub witnesses: BTreeMap<u32, u64>,
 }
@@ -228,7 +228,7 @@ pub struct Context {
     /// Who proposed it.
     #[prost(uint32, tag = "1")]
     pub node: u32,
-    /// In which life.
+    /// In which incarnation.
     #[prost(uint64, tag = "2")]
     pub incarnation: u64,
     /// Under which number.
@@ -243,7 +243,7 @@ pub struct Context {
     /// Nodes taken in, each with its store.
     #[prost(btree_map = "uint32, uint64", tag = "6")]
     pub stores: BTreeMap<u32, u64>,
-    /// Nodes that leave in order, each with its life.
+    /// Nodes that leave in order, each with its incarnation.
     #[prost(btree_map = "uint32, uint64", tag = "7")]
     pub departed: BTreeMap<u32, u64>,
 }

@@ -302,7 +302,7 @@ impl Consensus {
         all.filter(|node| !self.wish.contains(node) && !self.is_here(*node)).min()
     }
 
-    /// Tells whether a node has left in this very life and may be expected to go.
+    /// Tells whether a node has left in this very incarnation and may be expected to go.
     fn is_leaving(&mut self, node: NodeId) -> bool {
         let life =
             self.peers.get(&node).filter(|peer| peer.is_usable()).and_then(Replica::incarnation);

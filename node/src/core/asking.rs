@@ -3,7 +3,7 @@
 //!
 //! A question keeps its number for as long as its DC decides, so that it can be sent again after a
 //! link broke: a DC that has heard it does nothing twice. Numbers begin at a random one, so that
-//! an answer to a former life of this node daemon is not taken for one to this.
+//! an answer to a former incarnation of this node daemon is not taken for one to this.
 
 use crmd::core::attributes;
 use crmd::core::interface::{Cleanup, Duty};

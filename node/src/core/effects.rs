@@ -348,7 +348,7 @@ impl NodeCore {
                     && changed.name == controller::SHUTDOWN
                     && changed.value.is_some();
                 if leaves && !self.is_leaving() {
-                    // a former life of this node daemon had asked; this one stays
+                    // a former incarnation of this node daemon had asked; this one stays
                     let Changed { node, set, name, value: _ } = changed.clone();
                     let stay = SetAttribute {
                         node,

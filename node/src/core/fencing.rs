@@ -62,7 +62,7 @@ impl NodeCore {
     }
 
     /// Has the log keep what members promise whose hosts end without the others. A promise may arrive before
-    /// the view with the life that it is of.
+    /// the view with the incarnation that it is of.
     pub(super) fn tell_guards(&mut self, now: Now) {
         for guard in self.fencer.guards() {
             let Guard { node, boot: _, life, watchdog_ms, ends_after_ms } = guard;

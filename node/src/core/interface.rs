@@ -62,7 +62,7 @@ pub struct Settings {
     pub me: NodeId,
     /// Its boot.
     pub boot: BootId,
-    /// This life of the node daemon.
+    /// This incarnation of the node daemon.
     pub incarnation: Incarnation,
     /// All nodes of corosync.conf, with the names that hold.
     pub nodelist: BTreeMap<NodeId, NodeName>,
@@ -70,11 +70,11 @@ pub struct Settings {
     pub unnamed: BTreeMap<NodeId, Option<NodeName>>,
     /// The cluster's name.
     pub cluster_name: String,
-    /// Names this life in transition keys: random, in the form of a UUID.
+    /// Names this incarnation in transition keys: random, in the form of a UUID.
     pub uuid: String,
     /// The program's version, for `dc-version`.
     pub version: String,
-    /// A random number, another one in each life.
+    /// A random number, another one in each incarnation.
     pub salt: u64,
     /// Milliseconds of silence after which a peer counts as lost.
     pub token_ms: u64,
@@ -158,7 +158,7 @@ pub enum Output {
     Archive { document: Arc<Element>, why: String },
     /// Keep this document: the other node of the pair may change it, too, from now on.
     KeepBeforeSplit(Arc<Element>),
-    /// Keep this for the next life, in place of what was kept before; nothing where it is empty.
+    /// Keep this for the next incarnation, in place of what was kept before; nothing where it is empty.
     KeepDecisions(String),
     /// The log was born: the mark of `pcs cluster setup` has served.
     Born,

@@ -101,7 +101,7 @@ pub(crate) enum Paper {
     BeforeSplit(Arc<Element>),
     /// What was decided without quorum; empty = nothing any more.
     Decisions(String),
-    /// The number of the view, so that a later life counts on.
+    /// The number of the view, so that a later incarnation counts on.
     View(u64),
     /// An event of the journal, as a line.
     Event(String),

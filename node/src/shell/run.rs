@@ -52,7 +52,7 @@ const OWN_WISH: ToolId = ToolId(0);
 pub(super) enum End {
     /// This node has left. Unless that was `in_order`, it may still run resources.
     Left { in_order: bool },
-    /// Its log had no room and has it again: the next life takes part in it, and what runs here goes
+    /// Its log had no room and has it again: the next incarnation takes part in it, and what runs here goes
     /// on meanwhile.
     StartAgain,
 }
@@ -306,7 +306,7 @@ impl Daemon {
                     .filter(|node| !view.members.contains_key(node))
                     .collect();
                 for node in lost {
-                    // what hangs in a connection to a dead host must not delay its next life
+                    // what hangs in a connection to a dead host must not delay its next incarnation
                     self.peers.renew(node);
                 }
                 let (me, now) = (self.core.settings().me, self.began.elapsed());

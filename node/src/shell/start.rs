@@ -368,7 +368,7 @@ fn lock(path: &Path) -> Result<Flock<fs::File>, Fatal> {
     })
 }
 
-/// Each life of the node daemon has a greater number than the one before, also after a crash.
+/// Each incarnation of the node daemon has a greater number than the one before, also after a crash.
 fn next_incarnation(path: &Path) -> Result<Incarnation, Fatal> {
     let cannot = |e: &dyn std::fmt::Display| {
         fatal(format!("cannot count this start in {}: {e}", path.display()))

@@ -85,7 +85,7 @@ impl Vouching {
         }
     }
 
-    /// Returns what the other nodes may count on, unless they know it. What they knew of an earlier life of
+    /// Returns what the other nodes may count on, unless they know it. What they knew of an earlier incarnation of
     /// this node daemon is void as soon as this one is a member. `token_ms`: the silence after which a peer
     /// counts as lost now.
     pub(super) fn promise(&mut self, core: &NodeCore, token_ms: u64) -> Option<Input> {

@@ -200,7 +200,7 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
         print_error(&format!("Warning: {trouble}"));
     }
     print_error(&format!(
-        "Warning: the removed nodes are still in the cluster's document; when the cluster runs, \
+        "Warning: the removed nodes are still in the cluster's configuration; when the cluster runs, \
          take them out with 'crm_node --remove {}'",
         words.join(" ")
     ));

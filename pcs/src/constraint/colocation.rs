@@ -22,7 +22,7 @@ pub struct Side {
 /// Adds a colocation.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn add(
     env: &mut Environment<'_>,
     who: &Side,
@@ -75,7 +75,7 @@ pub fn add(
 /// Refuses what is no role.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn check_role(role: &str) -> Outcome {
     if ROLES.contains(&role) {
         return Ok(());
@@ -121,7 +121,7 @@ fn check_duplicate(
 /// Adds a colocation of sets.
 ///
 /// # Errors
-/// Reported, or said.
+/// The reports or the error say why.
 pub fn add_sets(
     env: &mut Environment<'_>,
     sets: &[SetWords],
@@ -159,7 +159,7 @@ pub fn add_sets(
 /// Removes the colocations of two resources.
 ///
 /// # Errors
-/// Said: there is none.
+/// There is none.
 pub fn remove(env: &mut Environment<'_>, who: &str, with: &str) -> Outcome {
     let is_one = |c: &Element, who: &str, with: &str| {
         c.name() == "rsc_colocation" && c.get("rsc") == Some(who) && c.get("with-rsc") == Some(with)

@@ -68,7 +68,7 @@ fn check_nodes(env: &mut Environment<'_>, nodes: &[&str], force: bool) -> Outcom
 /// Makes a resource prefer or avoid nodes, each with a score.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn prefer(
     env: &mut Environment<'_>,
     subject: &Subject,
@@ -128,7 +128,7 @@ fn put(
 /// Adds a constraint with a given id.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn add(
     env: &mut Environment<'_>,
     id: &str,
@@ -183,7 +183,7 @@ pub struct RuleOptions {
 /// Adds a constraint with a rule.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn add_with_rule(
     env: &mut Environment<'_>,
     subject: &Subject,
@@ -275,7 +275,7 @@ pub fn add_with_rule(
 /// Removes location constraints by their ids.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn remove(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     let is_one = |c: &Element, id: &str| c.name() == "rsc_location" && c.id() == Some(id);
     let missing: Vec<String> =

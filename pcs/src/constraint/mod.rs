@@ -40,7 +40,7 @@ pub fn stand_in<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
 /// Refuses options without a value where resources or nodes are constrained one by one.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn check_not_empty(typed: &[(String, String)]) -> Outcome {
     match typed.iter().find(|(_, value)| value.is_empty()) {
         Some((name, _)) => Err(Failed::because(Message::OptionValueEmpty { name: name.clone() })),
@@ -51,7 +51,7 @@ pub fn check_not_empty(typed: &[(String, String)]) -> Outcome {
 /// Checks a resource for a constraint of two resources.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn check_resource(env: &Environment<'_>, id: &str, force: bool) -> Outcome {
     if resource::find(&env.cib, id).is_none() {
         let near = resource::near(&env.cib, id);
@@ -107,7 +107,7 @@ pub fn role(text: &str) -> (String, bool) {
 /// Removes constraints and rules of constraints.
 ///
 /// # Errors
-/// Said: one of them is not there.
+/// One of them is not there.
 pub fn delete(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     // a rule in a rule or in a lifetime can't go alone
     let known: Vec<&str> = all(&env.cib)

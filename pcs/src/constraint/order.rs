@@ -24,7 +24,7 @@ const KINDS: [&str; 3] = ["Mandatory", "Optional", "Serialize"];
 /// Checks what an order is about.
 ///
 /// # Errors
-/// Said: there is no such resource, or the order is inside a group.
+/// There is no such resource, or the order is inside a group.
 pub fn check(env: &Environment<'_>, first: &Side, then: &Side, force: bool) -> Outcome {
     check_resource(env, &first.resource, force)?;
     check_resource(env, &then.resource, force)?;
@@ -37,7 +37,7 @@ pub fn check(env: &Environment<'_>, first: &Side, then: &Side, force: bool) -> O
 /// Adds an order.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn add(
     env: &mut Environment<'_>,
     first: &Side,
@@ -158,7 +158,7 @@ fn check_duplicate(
 /// Adds an order of sets.
 ///
 /// # Errors
-/// Reported, or said.
+/// The reports or the error say why.
 pub fn add_sets(
     env: &mut Environment<'_>,
     sets: &[SetWords],
@@ -208,7 +208,7 @@ pub fn add_sets(
 /// Removes resources from all orders, and from sets of any constraint.
 ///
 /// # Errors
-/// Said: none of them is in any.
+/// None of them is in any.
 pub fn remove(env: &mut Environment<'_>, resources: &[String]) -> Outcome {
     let mut found = false;
     for resource in resources {

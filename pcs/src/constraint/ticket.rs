@@ -40,7 +40,7 @@ fn check_loss_policy(env: &mut Environment<'_>, typed: &Pairs) {
 /// Makes a resource depend on a ticket.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn add(
     env: &mut Environment<'_>,
     ticket: &str,
@@ -86,7 +86,7 @@ pub fn add(
 /// Makes sets of resources depend on a ticket.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn add_sets(
     env: &mut Environment<'_>,
     sets: &[SetWords],
@@ -130,7 +130,7 @@ pub fn add_sets(
 /// Makes a resource independent of a ticket.
 ///
 /// # Errors
-/// Said: it was.
+/// It was.
 pub fn remove(env: &mut Environment<'_>, ticket: &str, resource: &str) -> Outcome {
     let is_one = |c: &Element| {
         c.name() == "rsc_ticket"

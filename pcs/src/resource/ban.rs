@@ -123,7 +123,7 @@ fn check(env: &mut Environment<'_>, request: &Request<'_>, verb: &str) -> Outcom
 /// Bans a resource from a node; `active` names the nodes it runs on.
 ///
 /// # Errors
-/// Reported, or said.
+/// The reports or the error say why.
 pub fn ban(env: &mut Environment<'_>, request: &Request<'_>, active: &[String]) -> Outcome {
     check(env, request, "ban")?;
     keep_off(env, request, active)
@@ -155,7 +155,7 @@ fn keep_off(env: &mut Environment<'_>, request: &Request<'_>, active: &[String])
 /// Makes a resource prefer a node above all; without one it is banned from where it runs.
 ///
 /// # Errors
-/// Reported, or said.
+/// The reports or the error say why.
 pub fn prefer(env: &mut Environment<'_>, request: &Request<'_>, active: &[String]) -> Outcome {
     check(env, request, "move")?;
     let Some(node) = request.node else {
@@ -287,7 +287,7 @@ fn remove(
 /// Takes back what `ban` and `prefer` did. `expired`: only what no longer holds at `now`.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn clear(
     env: &mut Environment<'_>,
     resource: &str,

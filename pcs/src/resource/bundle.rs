@@ -204,7 +204,7 @@ fn warn_meta(env: &mut Environment<'_>, meta: &Pairs) {
 /// Makes a bundle.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn create(env: &mut Environment<'_>, id: &str, request: &Request, force: bool) -> Outcome {
     if request.container_type == "podman" {
         env.require_schema(crate::schema::OF_PODMAN);
@@ -317,7 +317,7 @@ fn is_reachable(network: &Element) -> bool {
 /// Changes a bundle.
 ///
 /// # Errors
-/// Reported, or said.
+/// The reports or the error say why.
 pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: bool) -> Outcome {
     let bundle = find_bundle(env, id)?;
     check_container(env, &request.container, Of::Changed, force);
@@ -364,7 +364,7 @@ pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
 /// Makes a bundle anew, keeping its id, what is inside, and its sections, which are emptied.
 ///
 /// # Errors
-/// Reported, or said.
+/// The reports or the error say why.
 pub fn reset(env: &mut Environment<'_>, id: &str, request: &Request, force: bool) -> Outcome {
     let mut bundle = find_bundle(env, id)?;
     for part in bundle.children_mut().filter(|part| !super::is_resource(part)) {

@@ -16,7 +16,7 @@ const NAMING: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
 /// Makes a clone of a primitive or group, a promotable one if wanted; constraints follow to the clone.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn clone(
     env: &mut Environment<'_>,
     id: &str,
@@ -200,7 +200,7 @@ fn rename_in_constraints(env: &mut Environment<'_>, from: &str, to: &str) {
 /// Takes a resource out of its clone. What names the clone goes with it.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn unclone(env: &mut Environment<'_>, id: &str) -> Outcome {
     let Some(element) = find(&env.cib, id).filter(|e| e.name() != "bundle") else {
         let near = super::near(&env.cib, id);

@@ -69,7 +69,7 @@ pub enum Target {
 /// Creates a resource that is no fence device.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let agent = env.find_agent(&request.agent)?;
     if agent.is_stonith() {
@@ -82,7 +82,7 @@ pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
 /// Creates a fence device.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn create_stonith(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let agent = fence_agent(env, &request.agent)?;
     create_primitive(env, request, &agent)
@@ -181,7 +181,7 @@ fn create_primitive(env: &mut Environment<'_>, request: &Request, agent: &AgentN
 /// Says which agent a request for a resource or a fence device means, and that it is there.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn check_agent(env: &mut Environment<'_>, request: &Request, stonith: bool) -> Outcome {
     let agent = match stonith {
         true => fence_agent(env, &request.agent)?,

@@ -12,7 +12,7 @@ use crate::report::Outcome;
 /// Deletes resources with everything that refers to them only.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn delete(env: &mut Environment<'_>, ids: &[String], stonith: bool, force: bool) -> Outcome {
     let removal = Removal::plan(&env.cib, ids);
     let resources = removal.resources(&env.cib);

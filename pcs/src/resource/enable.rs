@@ -15,7 +15,7 @@ const KINDS: [&str; 5] = ["bundle", "clone", "group", "resource", "tag"];
 /// Returns the resources ids stand for; a tag stands for the resources in it.
 ///
 /// # Errors
-/// Reported: there is no such resource or tag.
+/// There is no such resource or tag.
 pub fn expand(env: &mut Environment<'_>, ids: &[String]) -> Outcome<Vec<String>> {
     let mut expanded: Vec<String> = Vec::new();
     for id in ids {
@@ -45,7 +45,7 @@ pub fn expand(env: &mut Environment<'_>, ids: &[String]) -> Outcome<Vec<String>>
 /// too, so that nothing keeps them stopped.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn enable(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     let ids = expand(env, ids)?;
     let mut all: BTreeSet<String> = BTreeSet::new();
@@ -72,7 +72,7 @@ pub fn enable(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
 /// Makes the cluster stop resources. Without `force` the last enabled fence device stays enabled.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn disable(env: &mut Environment<'_>, ids: &[String], force: bool) -> Outcome {
     let ids = expand(env, ids)?;
     super::delete::check_fencing_left(env, &ids, force);
@@ -132,7 +132,7 @@ fn whole_family(cib: &Element, id: &str) -> Vec<String> {
 /// Lets the cluster manage resources again.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn manage(env: &mut Environment<'_>, ids: &[String], monitors: bool) -> Outcome {
     for id in expand(env, ids)? {
         for member in whole_family(&env.cib, &id) {
@@ -152,7 +152,7 @@ pub fn manage(env: &mut Environment<'_>, ids: &[String], monitors: bool) -> Outc
 /// Makes the cluster neither start nor stop resources.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn unmanage(env: &mut Environment<'_>, ids: &[String], monitors: bool) -> Outcome {
     for id in expand(env, ids)? {
         if find(&env.cib, &id).is_some_and(|e| e.name() == "bundle") {

@@ -128,7 +128,7 @@ pub fn insert(cib: &mut Element, group: &str, place: &Place, elements: Vec<Arc<E
 /// Puts resources that exist into a group.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn add(env: &mut Environment<'_>, group: &str, place: &Place, resources: &[String]) -> Outcome {
     if !check_adjacent(env, place) {
         return Err(Failed::Reported);
@@ -273,7 +273,7 @@ pub fn take(cib: &mut Element, id: &str) -> Option<Arc<Element>> {
 /// Takes resources out of a group, or all of them, and dissolves a group without members.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn ungroup(env: &mut Environment<'_>, group: &str, resources: &[String]) -> Outcome {
     let Some(element) = find(&env.cib, group).filter(|e| e.name() == "group") else {
         return Err(Failed::because(Message::GroupNotFound { group: group.into() }));

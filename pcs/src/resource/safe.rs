@@ -46,7 +46,7 @@ pub fn affected(cib: &Element, disabled: &[String], stage: &Stage, strict: bool)
 /// Refuses to disable resources when others are affected.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn check(env: &mut Environment<'_>, disabled: &[String], affected: &[String]) -> Outcome {
     if !affected.is_empty() {
         env.report(Report::error(Message::DisableAffectsOthers {

@@ -40,7 +40,7 @@ fn said(env: &Environment<'_>) -> Outcome {
 /// Changes a resource or a fence device.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn update(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let found = find(&env.cib, &request.id).cloned();
     let Some(element) = found.filter(|e| e.name() == "primitive" || is_clone(e)) else {
@@ -276,7 +276,7 @@ fn push_operation(env: &mut Environment<'_>, id: &str, operation: Element, at: O
 /// Changes meta attributes of any resource.
 ///
 /// # Errors
-/// Reported, or said.
+/// The reports or the error say why.
 pub fn meta(env: &mut Environment<'_>, id: &str, pairs: &Pairs, force: bool) -> Outcome {
     let Some(element) = find(&env.cib, id).cloned() else {
         let near = super::near(&env.cib, id);
@@ -367,7 +367,7 @@ fn listed(operation: &Element) -> String {
 /// Adds an operation.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn add_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: bool) -> Outcome {
     let Some(element) = find(&env.cib, id).filter(|e| e.name() == "primitive").cloned() else {
         let near = super::near(&env.cib, id);
@@ -418,7 +418,7 @@ pub fn add_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: 
 /// Deletes operations of a resource: those of a name, or the one with all these options.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn delete_operation(
     env: &mut Environment<'_>,
     id: &str,
@@ -452,7 +452,7 @@ pub fn delete_operation(
 /// Deletes an operation by its id.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn delete_operation_by_id(env: &mut Environment<'_>, operation: &str) -> Outcome {
     let holder = super::primitives(&env.cib)
         .find(|p| {
@@ -473,7 +473,7 @@ pub fn delete_operation_by_id(env: &mut Environment<'_>, operation: &str) -> Out
 /// Changes what an element (a resource or a node) uses or offers; values are whole numbers.
 ///
 /// # Errors
-/// Said.
+/// The reports or the error say why.
 pub fn utilization(env: &mut Environment<'_>, owner: &str, set_id: &str, pairs: &Pairs) -> Outcome {
     for (name, value) in pairs {
         if !value.is_empty() && value.parse::<i64>().is_err() {

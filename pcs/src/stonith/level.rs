@@ -159,7 +159,7 @@ fn has_index(level: &Element, index: &str) -> bool {
 /// Adds a level.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn add(
     env: &mut Environment<'_>,
     index: &str,
@@ -239,7 +239,7 @@ pub struct Selection<'a> {
 /// Removes levels.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn remove(env: &mut Environment<'_>, selection: &Selection<'_>, quietly: bool) -> Outcome {
     for device in selection.devices {
         env.check_id(device, "stonith id");
@@ -269,7 +269,7 @@ pub fn remove(env: &mut Environment<'_>, selection: &Selection<'_>, quietly: boo
 /// Checks that devices and nodes of all levels exist.
 ///
 /// # Errors
-/// Reported.
+/// The reports or the error say why.
 pub fn verify(env: &mut Environment<'_>) -> Outcome {
     let known = crate::node::all_names(&env.cib);
     let mut devices: Vec<String> = Vec::new();

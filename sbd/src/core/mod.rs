@@ -44,12 +44,12 @@ pub enum Event {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Begin with the watchdog, which resets the host after so many seconds without food. `is_relied_on`: the
-    /// other nodes have counted on that since a former life of this daemon.
+    /// other nodes have counted on that since a former incarnation of this daemon.
     Arm { seconds: u32, is_relied_on: bool },
     /// Feed the watchdog.
     Feed,
     /// From now on the other nodes rely on the end of this host when it is without them, or no longer.
-    /// The next life of this daemon must know.
+    /// The next incarnation of this daemon must know.
     Rely(bool),
     /// End this host.
     End { ending: Ending, flush: bool, why: String },
@@ -85,7 +85,7 @@ pub struct Guard {
     timeout_action: TimeoutAction,
     /// The proof for which the watchdog was fed last.
     fed: Option<Monotonic>,
-    /// A former life of this daemon had seen the cluster: whether this node is still in it is to be
+    /// A former incarnation of this daemon had seen the cluster: whether this node is still in it is to be
     /// heard within the watchdog's time.
     resumed: Option<Monotonic>,
     /// What was told of it last.
@@ -96,7 +96,7 @@ pub struct Guard {
 
 impl Guard {
     /// Makes one for so many disks. The watchdog's time is that of the disks, if there are any.
-    /// `resumed`: when it began, if a former life of this daemon was relied on.
+    /// `resumed`: when it began, if a former incarnation of this daemon was relied on.
     pub fn new(
         disks: usize,
         watchdog_seconds: u32,
@@ -230,7 +230,7 @@ impl Guard {
         if proof.is_none() && self.is_terminating && !self.cluster.is_seen {
             return self.stop(out);
         }
-        // the watchdog still runs from the former life, and is not to be fed without a proof
+        // the watchdog still runs from the former incarnation, and is not to be fed without a proof
         let resumed = self.resumed.filter(|_| self.cluster.is_seen && self.fed.is_none());
         let Some(last) = proof.or(resumed) else { return };
         let is_armed = self.fed.is_some() || proof.is_none();

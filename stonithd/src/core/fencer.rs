@@ -66,7 +66,7 @@ pub struct Fencer {
     pub(super) configured: BTreeMap<String, WallTime>,
     /// After this silence a node counts as lost.
     pub(super) token_ms: u64,
-    /// Counts fencings, agents and jobs; begins higher in each life of the node daemon.
+    /// Counts fencings, agents and jobs; begins higher in each incarnation of the node daemon.
     pub(super) numbers: u64,
     seed: u64,
     /// Something has arrived that may let a fencing continue.
@@ -424,7 +424,7 @@ impl Fencer {
                 }
             }
             Message::Guards(guards) => {
-                // what this node said in an earlier life is void
+                // what this node said in an earlier incarnation is void
                 for guard in guards.into_iter().filter(|guard| guard.node != self.me) {
                     if guard.node == from {
                         self.self_fencing.take(guard);

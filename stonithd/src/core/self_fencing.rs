@@ -24,7 +24,7 @@ pub struct Guard {
     pub node: NodeId,
     /// Its boot.
     pub boot: BootId,
-    /// The life of its node daemon. A later one may have no watchdog.
+    /// The incarnation of its node daemon. A later one may have no watchdog.
     #[serde(default)]
     pub life: Incarnation,
     /// The time of its watchdog.
@@ -89,7 +89,7 @@ impl SelfFencing {
     }
 
     /// Takes what another node has heard of a host. That may be of an earlier boot, or of nobody knows which
-    /// life.
+    /// incarnation.
     pub(super) fn take_from_another(&mut self, guard: Guard) {
         let may_hold = self.guards.get(&guard.node).is_none_or(|known| known.boot == guard.boot);
         if may_hold && guard.life != Incarnation::default() {
@@ -183,7 +183,7 @@ impl SelfFencing {
     }
 }
 
-/// A node of an earlier version does not name the life in which it promises something: it is the one in which
+/// A node of an earlier version does not name the incarnation in which it promises something: it is the one in which
 /// it is a member then.
 fn name_life(guard: &mut Guard, (boot, life): (BootId, Incarnation)) {
     if guard.life == Incarnation::default() && guard.boot == boot {
@@ -255,7 +255,7 @@ mod tests {
         let mut all = after_loss(None);
         all.take_promises(Vec::new());
         assert_eq!(off_after(&all), None);
-        // what it said itself may be of an earlier life
+        // what it said itself may be of an earlier incarnation
         assert!(all.take(guard(LOST, 1)));
         assert_eq!(off_after(&all), None);
         let earlier = Guard { boot: BootId(0), ..guard(LOST, 1) };

@@ -38,7 +38,7 @@ pub(crate) struct Host {
     pub(crate) started: BTreeMap<ResourceId, Started>,
 }
 
-/// One life of a node daemon: the heartbeat thread and the loop.
+/// One incarnation of a node daemon: the heartbeat thread and the loop.
 #[derive(Debug)]
 pub(crate) struct DaemonLife {
     pub(crate) life: u64,
@@ -57,7 +57,7 @@ pub(crate) struct DaemonLife {
     pub(crate) executor_link: Option<u64>,
 }
 
-/// One life of the executor.
+/// One incarnation of the executor.
 #[derive(Debug)]
 pub(crate) struct ExecutorLife {
     pub(crate) life: u64,
@@ -76,7 +76,7 @@ pub(crate) struct Process {
     pub(crate) operation: Arc<Operation>,
     pub(crate) call_id: i64,
     pub(crate) began: u64,
-    /// Which life of the executor waits for it, under which token.
+    /// Which incarnation of the executor waits for it, under which token.
     pub(crate) watcher: Option<(u64, Token)>,
     /// Whether it has done what it does.
     pub(crate) acted: bool,

@@ -445,7 +445,7 @@ impl World {
         self.after(after, Happening::Input { node: by, life, input: Box::new(input) });
     }
 
-    /// Returns the finished or running operation under a call of a former life.
+    /// Returns the finished or running operation under a call of a former incarnation.
     pub(crate) fn call(&mut self, node: NodeId, call_id: i64) -> Option<Call> {
         self.host(node).calls.get(&call_id).cloned()
     }

@@ -178,12 +178,12 @@ impl Members {
         self.asked.iter().map(|(node, state)| (*node, state))
     }
 
-    /// Tells whether a member was asked in this life of its node daemon.
+    /// Tells whether a member was asked in this incarnation of its node daemon.
     pub(in crate::core) fn knows(&self, member: &Member) -> bool {
         self.get(member.id).is_some_and(|state| state.incarnation == member.incarnation)
     }
 
-    /// Tells whether a member was asked in this boot, but in an earlier life of its node daemon.
+    /// Tells whether a member was asked in this boot, but in an earlier incarnation of its node daemon.
     pub(in crate::core) fn has_restarted(&self, member: &Member) -> bool {
         let before = self.get(member.id).filter(|state| state.boot == member.boot);
         before.is_some_and(|state| state.incarnation != member.incarnation)

@@ -192,7 +192,7 @@ fn what_a_node_said_last_does_not_overtake_the_record_that_it_is_off() {
 #[test]
 fn the_last_watchdog_that_a_node_has_told_counts() {
     let mut world = World::formed();
-    // a host that was installed anew counts the lives of its node daemon anew
+    // a host that was installed anew counts the incarnations of its node daemon anew
     for life in [9, 1] {
         let watchdog =
             Watchdog { life: Incarnation(life), watchdog_ms: 5_000, ends_after_ms: 8_000 };

@@ -56,7 +56,7 @@ pub(super) struct Message {
 /// What one DC knows in one term.
 #[derive(Clone, Debug)]
 pub(super) struct Reign {
-    /// Life, generation, term.
+    /// Incarnation, generation, term.
     name: (u64, u64, u64),
     sequence: u64,
     heard: BTreeMap<usize, (u64, bool)>,
@@ -70,7 +70,7 @@ pub(super) struct Model {
     pub(super) reigns: Vec<Option<Reign>>,
     /// The boot in which the device struck a machine last.
     pub(super) struck: Vec<u64>,
-    /// Of whose boots a life of a node daemon knows that they are off.
+    /// Of whose boots an incarnation of a node daemon knows that they are off.
     proven: Vec<BTreeMap<usize, (u64, u64)>>,
     pub(super) net: Vec<Message>,
     pub(super) leaving: Option<usize>,

@@ -239,7 +239,7 @@ impl Leaving {
         self.put_off.remove(&node);
     }
 
-    /// A node's daemon has started again: what its former life asked is void.
+    /// A node's daemon has started again: what its former incarnation asked is void.
     pub(in crate::core) fn forget(&mut self, node: NodeId) {
         self.refuse(node);
         self.released.remove(&node);

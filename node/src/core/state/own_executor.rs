@@ -28,7 +28,7 @@ pub(in crate::core) struct OwnExecutor {
 }
 
 impl OwnExecutor {
-    /// It is there (again). What it told in a former life has numbers that would now stand for something
+    /// It is there (again). What it told in a former incarnation has numbers that would now stand for something
     /// else, and it tells again whatever it still wants acknowledged.
     pub(in crate::core) fn restarted(&mut self) {
         self.unacknowledged.clear();

@@ -33,7 +33,7 @@ struct Forwarded {
 }
 
 impl Questions {
-    /// Nobody waits yet; `salt` is another number in each life of the node daemon.
+    /// Nobody waits yet; `salt` is another number in each incarnation of the node daemon.
     pub(in crate::core) fn new(salt: u64) -> Self {
         Self {
             forwarded: BTreeMap::new(),

@@ -347,7 +347,7 @@ fn no_number_of_votes_and_no_operator_makes_up_for_missing_voters_of_three() {
 }
 
 #[test]
-fn a_change_refused_while_office_is_handed_over_does_not_spoil_the_log() {
+fn a_change_refused_while_the_dc_changes_does_not_spoil_the_log() {
     let mut cluster = Cluster::with(3, UNFENCED, &[]);
     let (dc, others) = (cluster.dc(), cluster.hosts.keys().copied().collect::<Vec<_>>());
     for other in others.into_iter().filter(|id| *id != dc) {

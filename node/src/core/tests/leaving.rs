@@ -151,7 +151,7 @@ fn all_who_are_asked_leave_together_and_the_voters_stay() {
 }
 
 #[test]
-fn a_dc_whose_first_heir_cannot_lead_leaves_all_the_same() {
+fn a_dc_whose_first_successor_cannot_lead_leaves_all_the_same() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
     let dc = cluster.dc();
     let others: Vec<NodeId> = cluster.hosts.keys().copied().filter(|id| *id != dc).collect();
