@@ -99,6 +99,8 @@ pub(crate) struct Context {
     pub(crate) agents: Agents,
     /// Whether stdout is a state of the cluster, which is coloured on a terminal.
     pub(crate) shows_status: bool,
+    /// Whether stdout is sentences, which are broken between words on a terminal, as a state is.
+    pub(crate) shows_sentences: bool,
     /// Whether the command is a step of another one that has `--force`; not every step takes that option itself.
     pub(crate) forces_steps: bool,
     hints: bool,
@@ -121,6 +123,7 @@ impl Context {
             None => std::io::IsTerminal::is_terminal(&std::io::stderr()),
         };
         Self {
+            shows_sentences: arguments.has("--plan"),
             planning: arguments.has("--plan").then(Planning::default),
             arguments,
             stdout: String::new(),
@@ -315,7 +318,7 @@ impl Context {
     pub(crate) fn flush(&mut self) -> bool {
         let mut text = std::mem::take(&mut self.stdout);
         // `--watch` has made it fit already, and data stays as it is
-        if self.shows_status
+        if (self.shows_status || self.shows_sentences)
             && !self.has("--watch")
             && !text.starts_with(['{', '[', '<'])
             && let Some((columns, _)) = terminal::size()

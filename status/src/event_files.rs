@@ -1,4 +1,4 @@
-//! The files in which a node keeps events. The newest one grows; when it is full, it is renamed and the
+//! The files in which a node keeps events. The newest one grows; when it is full or old, it is renamed and the
 //! oldest one goes.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,11 +6,11 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Seek as _, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use memchr::memmem::Finder;
 
-use crate::events::Event;
+use crate::events::{Event, Told};
 
 /// So many files are kept, of so many bytes each: some ten thousand events.
 const FILES: u32 = 4;
@@ -19,14 +19,29 @@ const BYTES_MAX: u64 = 4 << 20;
 /// So much of a file is searched at a time.
 const PIECE: usize = 256 << 10;
 
-/// Files to which nothing was added for so long go, too.
+/// No event is kept longer. Each file takes the events of its share of this time at most.
 const AGE_MAX: Duration = Duration::from_secs(180 * 24 * 3600);
 
 /// Writes events.
 #[derive(Debug)]
 pub struct EventFiles {
     directory: PathBuf,
-    newest: Option<(File, u64)>,
+    newest: Option<Newest>,
+}
+
+/// The file that grows.
+#[derive(Debug)]
+struct Newest {
+    file: File,
+    bytes: u64,
+    /// When it was made; where the file system does not know that, when it was opened.
+    made: SystemTime,
+}
+
+impl Newest {
+    fn is_complete(&self) -> bool {
+        self.bytes >= BYTES_MAX || self.made.elapsed().is_ok_and(|age| age > AGE_MAX / FILES)
+    }
 }
 
 fn file(directory: &Path, age: u32) -> PathBuf {
@@ -47,22 +62,19 @@ impl EventFiles {
     /// # Errors
     /// The line was not written, or not whole.
     pub fn add(&mut self, line: &str) -> io::Result<()> {
-        let (file, bytes) = match self.newest.take() {
-            Some(newest) if newest.1 < BYTES_MAX => newest,
-            Some(_) => {
-                self.shift()?;
-                self.open()?
-            }
-            None => self.open()?,
-        };
-        let mut file = file;
+        let mut newest = self.newest.take().map_or_else(|| self.open(), Ok)?;
+        if newest.is_complete() {
+            self.shift()?;
+            newest = self.open()?;
+        }
         let text = format!("{line}\n");
-        file.write_all(text.as_bytes())?;
-        self.newest = Some((file, bytes + text.len() as u64));
+        newest.file.write_all(text.as_bytes())?;
+        newest.bytes += text.len() as u64;
+        self.newest = Some(newest);
         Ok(())
     }
 
-    fn open(&self) -> io::Result<(File, u64)> {
+    fn open(&self) -> io::Result<Newest> {
         fs::create_dir_all(&self.directory)?;
         for age in 0..FILES {
             let path = file(&self.directory, age);
@@ -75,12 +87,13 @@ impl EventFiles {
         let mut options = OpenOptions::new();
         let mut file =
             options.create(true).append(true).mode(0o600).open(file(&self.directory, 0))?;
-        let bytes = file.metadata()?.len();
+        let about = file.metadata()?;
+        let (bytes, made) = (about.len(), about.created().unwrap_or_else(|_| SystemTime::now()));
         if bytes > 0 {
             // the last line may have been cut off by a power loss
             file.write_all(b"\n")?;
         }
-        Ok((file, bytes))
+        Ok(Newest { file, bytes, made })
     }
 
     fn shift(&self) -> io::Result<()> {
@@ -113,6 +126,33 @@ pub fn read(directory: &Path, at_least: usize) -> io::Result<Vec<Event>> {
         }
     }
     Ok(without_copies(events))
+}
+
+/// Returns the last events that are no routine, so many at most, the oldest first. It reads only the ends of the two
+/// newest files, so it can be called many times a second.
+///
+/// # Errors
+/// A file could not be read.
+pub fn last(directory: &Path, count: usize) -> io::Result<Vec<Told>> {
+    let mut found: Vec<Told> = Vec::new();
+    for age in 0..2 {
+        let mut file = match File::open(file(directory, age)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+            file => file?,
+        };
+        let start = file.metadata()?.len().saturating_sub(PIECE as u64);
+        file.seek(io::SeekFrom::Start(start))?;
+        let mut end = Vec::new();
+        file.read_to_end(&mut end)?;
+        let end = String::from_utf8_lossy(&end);
+        // a line that begins before the piece is no event
+        let told = end.lines().rev().filter_map(|line| Event::read(line)?.told());
+        found.extend(told.filter(|told| !told.is_routine).take(count - found.len()));
+    }
+    found.reverse();
+    // nodes tell each other what they missed, so the order of lines is not that of time
+    found.sort_by_key(|told| told.time);
+    Ok(found)
 }
 
 /// Reads all events that contain one of some words, the oldest first. Each is there once.
@@ -204,6 +244,40 @@ mod tests {
         };
         assert_eq!(read(usize::MAX), [5, 6, 7, 8, 9, 10, 11]);
         assert_eq!(read(2), [9, 10, 11]);
+    }
+
+    #[test]
+    fn the_events_of_a_quiet_cluster_go_when_they_are_old() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut files = EventFiles::new(directory.path().to_owned());
+        for number in 1..=6 {
+            files.add(&event(number, 3).line).unwrap();
+            files.newest.as_mut().unwrap().made -= AGE_MAX / FILES + Duration::from_secs(1);
+        }
+        let kept = read(directory.path(), usize::MAX).unwrap();
+        assert_eq!(kept.iter().map(|event| event.number).collect::<Vec<_>>(), [3, 4, 5, 6]);
+    }
+
+    #[test]
+    fn the_last_events_are_found_across_files_and_without_routine() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut files = EventFiles::new(directory.path().to_owned());
+        let mut add = |number: u64, kind: &str, text: String| {
+            let what = BTreeMap::from([("kind", kind)]);
+            files.add(&Event::new(NodeId(1), number, WallTime(0), &what, text).line).unwrap();
+        };
+        add(1, "lost", "x".repeat(usize::try_from(BYTES_MAX).unwrap() - 200));
+        for (number, text) in (2..).zip(["a", "b", "c", "d", "e"]) {
+            add(number, "lost", text.to_owned());
+        }
+        add(7, "finished", "routine".to_owned());
+        assert!(file(directory.path(), 1).exists());
+        let texts = |count| -> Vec<String> {
+            last(directory.path(), count).unwrap().into_iter().map(|told| told.text).collect()
+        };
+        assert_eq!(texts(2), ["d", "e"]);
+        assert_eq!(texts(9), ["a", "b", "c", "d", "e"]);
+        assert_eq!(last(&directory.path().join("none"), 3).unwrap(), []);
     }
 
     #[test]

@@ -141,6 +141,11 @@ fn is_routine(event: &Value) -> bool {
 }
 
 impl Told {
+    /// Returns the local time and the sentence.
+    pub fn line(&self) -> String {
+        format!("{}  {}", crate::clock::local(self.time.0), self.text)
+    }
+
     /// Tells whether it speaks of a resource or node, or of an instance of the resource.
     pub fn is_about(&self, id: &str) -> bool {
         is_about(&self.text, id)

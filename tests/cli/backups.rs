@@ -30,6 +30,25 @@ fn former_documents_are_listed_shown_and_brought_back() {
 }
 
 #[test]
+fn the_newest_checkpoint_is_the_last_also_when_the_numbers_have_begun_again() {
+    let home = Home::new();
+    for (number, age) in [(98, 30), (99, 20), (0, 10)] {
+        let name = format!("var/lib/pacemaker/cib/cib-{number}.raw");
+        home.write(&name, &home.document());
+        let made = std::time::SystemTime::now() - std::time::Duration::from_secs(age);
+        std::fs::File::open(home.path(&name)).unwrap().set_modified(made).unwrap();
+    }
+    for form in ["", " --full", " --output-format=json"] {
+        let listed = home.host(&format!("config checkpoint{form}"));
+        let named =
+            listed.lines().filter(|line| line.contains("checkpoint ") || line.contains("number"));
+        let numbers =
+            named.filter_map(|line| line.split([' ', ':', ',']).find_map(|word| word.parse().ok()));
+        assert_eq!(numbers.collect::<Vec<u32>>(), [98, 99, 0], "{listed}");
+    }
+}
+
+#[test]
 fn a_checkpoint_that_is_not_there_is_named() {
     let home = Home::new();
     home.write("var/lib/pacemaker/cib/cib-1.raw", &home.document());

@@ -221,6 +221,19 @@ fn on_a_terminal(world: &mut World) -> Told {
     let said = world.run(0, &format!("timeout 60 {watch}"))?.stdout;
     let has = |text: &str| said.contains(text);
     want(has("WARNINGS") && has("more lines; a taller window shows them"), || said.clone())?;
+    let taller =
+        world.run(0, &format!("timeout 60 {}", watch.replace("rows 12", "rows 40")))?.stdout;
+    want(taller.contains("Last Events:"), || taller.clone())?;
+    let left = format!("{} ", world.name(2));
+    let events =
+        world.run(0, "timeout 60 script -qec 'timeout 2 systole events' /dev/null")?.stdout;
+    want(events.contains(&left) && !events.contains('{'), || events.clone())?;
+    let piped = world.run(0, "timeout 1 systole events | cat")?.stdout;
+    want(!piped.contains(&left), || format!("a pipe gets only what is new:\n{piped}"))?;
+    let doctor = "script -qec 'stty cols 60 rows 24; pcs cluster doctor' /dev/null";
+    let folded = world.run(0, &format!("timeout 60 {doctor}"))?.stdout;
+    let fits = folded.lines().all(|line| line.chars().count() <= 60);
+    want(folded.contains("findings") && fits, || folded.clone())?;
     let is_wide = |line: &str| line.trim_start_matches("\u{1b}[H").find('\u{1b}') > Some(80);
     want(!said.lines().any(is_wide), || said.clone())
 }

@@ -1,14 +1,17 @@
-//! `systole events`: what happens in this cluster, as it happens: sentences on a terminal, a JSON object a
-//! line elsewhere.
+//! `systole events`: what happens in this cluster, as it happens. A terminal gets sentences, beginning
+//! with the last events before now; a pipe gets a JSON object for each new event.
 
 use std::io::{IsTerminal as _, Write as _};
 
-use model::ExitCode;
+use model::{ExitCode, Paths};
 use serde_json::Value;
 
 use client::live::Live;
 
 const USAGE: &str = "usage: systole events [--json | --text]";
+
+/// So many events of the past come first.
+const PAST: usize = 10;
 
 /// Follows the journal until the node daemon ends or the pipe closes.
 pub(super) fn run(arguments: &[String]) -> ExitCode {
@@ -16,19 +19,35 @@ pub(super) fn run(arguments: &[String]) -> ExitCode {
         [] => std::io::stdout().is_terminal(),
         ["--json"] => false,
         ["--text"] => true,
+        ["--help" | "-h"] => {
+            say(USAGE);
+            return ExitCode::Ok;
+        }
         _ => return complain(USAGE, ExitCode::Usage),
     };
     let followed = Live::connect("events").and_then(|mut live| {
+        if is_text {
+            let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
+            // only root may read them; others still see what comes
+            for told in status::event_files::last(&paths.events_dir(), PAST).unwrap_or_default() {
+                say(&told.line());
+            }
+        }
         live.watch(|line| {
             let text = if is_text { sentence(line) } else { None };
-            let mut out = std::io::stdout().lock();
-            writeln!(out, "{}", text.as_deref().unwrap_or(line)).and_then(|()| out.flush()).is_ok()
+            say(text.as_deref().unwrap_or(line))
         })
     });
     match followed {
         Ok(()) => ExitCode::Ok,
         Err(error) => complain(&format!("Error: {error}"), error.code()),
     }
+}
+
+/// Prints a line; false when nobody reads any more.
+fn say(line: &str) -> bool {
+    let mut out = std::io::stdout().lock();
+    writeln!(out, "{line}").and_then(|()| out.flush()).is_ok()
 }
 
 /// Returns the time and the sentence of an event.

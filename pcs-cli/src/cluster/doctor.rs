@@ -22,6 +22,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     if !words.is_empty() {
         return Err(Failure::Usage { area: "cluster", command: "doctor" });
     }
+    context.shows_sentences = true;
     let document = context.cib()?;
     let info = context.live()?.info().or_else(|error| fail(error.to_string()))?;
     let (now, options) = clock::scheduler();

@@ -67,7 +67,9 @@ fn checkpoints() -> Cli<BTreeMap<u64, SystemTime>> {
 fn list(context: &mut Context) -> Cli {
     context.supports(&["--full", "--output-format"])?;
     let format = context.output_format(&["json", "text"])?;
-    let all = checkpoints()?;
+    let mut all: Vec<(u64, SystemTime)> = checkpoints()?.into_iter().collect();
+    // numbers begin again when there are many
+    all.sort_by_key(|(_, time)| *time);
     let moment = |time: SystemTime| -> Option<Zoned> {
         Some(Timestamp::try_from(time).ok()?.to_zoned(::status::clock::zone().clone()))
     };
@@ -99,8 +101,7 @@ fn list(context: &mut Context) -> Cli {
         .into_iter()
         .map(|(number, time)| (time, format!("checkpoint {number}"), path_of(number)))
         .collect();
-    // numbers begin again when there are many
-    all.sort();
+    context.shows_sentences = true;
     let live = hosts::paths().cib_dir().join("cib.xml");
     if let Ok(time) = std::fs::metadata(&live).and_then(|about| about.modified()) {
         all.push((time, "live configuration".to_owned(), live));

@@ -4,14 +4,20 @@ use std::io::Write as _;
 use std::time::Duration;
 
 use client::terminal;
+use status::event_files;
+use status::events::Told;
 
 use crate::context::{Cli, Context, Failure, fail};
+use crate::hosts;
 
 /// How often it is looked when nothing tells of a change.
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// A cluster where much happens would keep the terminal busy with nothing else.
 const AT_LEAST: Duration = Duration::from_millis(200);
+
+/// So many events are shown below the state, where the terminal has room.
+const EVENTS: usize = 5;
 
 /// Back to the corner; what is left of a former, longer screen is taken away behind each line.
 const HOME: &str = "\u{1b}[H";
@@ -53,7 +59,7 @@ pub(crate) fn run(
         let mut text = std::mem::take(&mut context.stdout);
         let terminal = terminal::size();
         if let Some(size) = terminal {
-            text = terminal::fit(&text, size);
+            text = screen(&text, &last_events(context, &text), size);
         }
         if former.as_ref() != Some(&text) {
             context.stdout = if terminal.is_some() {
@@ -72,6 +78,32 @@ pub(crate) fn run(
             return Err(Failure::Exit(0));
         }
         wait(context, pause);
+    }
+}
+
+/// Returns the last events of the running cluster, for a state that is shown to people.
+fn last_events(context: &Context, state: &str) -> Vec<String> {
+    if !context.is_live() || state.starts_with(['{', '[']) {
+        return Vec::new();
+    }
+    // only root may read them; the state is good without
+    let told = event_files::last(&hosts::paths().events_dir(), EVENTS).unwrap_or_default();
+    told.iter().map(Told::line).collect()
+}
+
+/// Returns as much of a state as fits, and below it the newest events. These get a third of the rows at most.
+fn screen(state: &str, events: &[String], (columns, rows): (usize, usize)) -> String {
+    let mut below = (0..events.len()).map(|older| {
+        let lines: String = events[older..].iter().map(|line| format!("  {line}\n")).collect();
+        terminal::folded(&format!("Last Events:\n{lines}"), columns)
+    });
+    let height = |text: &str| text.lines().count() + 1;
+    match below.find(|text| height(text) <= rows / 3) {
+        Some(below) => {
+            let above = terminal::fit(state, (columns, rows - height(&below)));
+            format!("{above}\n\n{}", below.trim_end())
+        }
+        None => terminal::fit(state, (columns, rows)),
     }
 }
 
@@ -94,4 +126,21 @@ fn sleep(time: Duration) {
     };
     // a signal that is not deadly only ends the pause early
     let _early = rustix::event::poll(&mut [], Some(&time));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::screen;
+
+    #[test]
+    fn the_newest_events_stay_in_sight_below_a_long_state() {
+        let state: String = (1..=40).map(|number| format!("line {number}\n")).collect();
+        let events = ["first", "second", "third"].map(str::to_owned);
+        let shown = screen(&state, &events, (80, 12));
+        assert_eq!(shown.lines().count(), 12, "{shown}");
+        assert!(shown.starts_with("line 1\n"), "{shown}");
+        assert!(shown.ends_with("shows them\n\nLast Events:\n  second\n  third"), "{shown}");
+        assert_eq!(screen("state\n", &events, (80, 5)), "state", "a low window has no room");
+        assert_eq!(screen("state\n", &[], (80, 24)), "state");
+    }
 }
