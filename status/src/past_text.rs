@@ -49,7 +49,7 @@ pub fn failures(id: &str, status: &Status, document: &Element) -> Vec<String> {
 }
 
 /// Returns what an operation of a resource may take.
-pub(crate) fn limit_ms(document: &Element, id: &str, name: &str, interval_ms: u64) -> u64 {
+pub fn limit_ms(document: &Element, id: &str, name: &str, interval_ms: u64) -> u64 {
     let base = id.split(':').next().unwrap_or(id);
     let Some(resource) = document.find_id(base) else { return millis(OPERATION_TIMEOUT) };
     let resource = with_template(document, resource);

@@ -92,6 +92,7 @@ fn speaks_otherwise(world: &mut World) -> Told {
     world.does(odd, wall)?;
     world.does(odd, "pcs cluster start")?;
     same(world, [0, 1], &["such as a firewall", &name])?;
+    world.refuses(0, "pcs cluster doctor", &["firewall", "5405, for TCP and UDP"])?;
     world.does(odd, "nft delete table inet t")?;
     world.online(0, 3)?;
     world.until_silent(0, "pcs status", "firewall")

@@ -6,7 +6,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use cib::Element;
 use pcs::cluster::protocol::{HostFacts, Request};
 use pengine::explain::{About, explain_into};
-use status::clock;
+use status::durations::{Durations, durations};
+use status::events::Event;
+use status::{clock, event_files};
 
 use super::findings::ClusterFacts;
 use crate::context::{Cli, Context, Failure, fail};
@@ -43,12 +45,14 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
         });
         facts.insert(name.to_owned(), read);
     }))?;
+    let answered = now_ms();
     let facts = ClusterFacts {
         document: &document,
         explained: &explained.resources,
         info: &info,
+        stops: &stops(),
         hosts: &facts,
-        asked_ms: (asked, now_ms()),
+        asked_ms: (asked, answered),
     };
     let findings = facts.findings();
     if !context.as_json(|| &findings)? {
@@ -62,6 +66,21 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
         });
     }
     if findings.is_empty() { Ok(()) } else { Err(Failure::Reported) }
+}
+
+/// Returns how long the stops of each resource took.
+fn stops() -> BTreeMap<String, Durations> {
+    // only root may read the events; the status section tells less
+    let events = event_files::read_with(&hosts::paths().events_dir(), &[r#""action":"stop""#]);
+    let mut of_resource: BTreeMap<String, Vec<Event>> = BTreeMap::new();
+    for event in events.unwrap_or_default() {
+        let Some(operation) = event.operation() else { continue };
+        let id = operation.resource.split(':').next().unwrap_or_default();
+        of_resource.entry(id.to_owned()).or_default().push(event);
+    }
+    let stops =
+        |(id, events): (String, Vec<Event>)| durations(&id, &events).pop().map(|all| (id, all));
+    of_resource.into_iter().filter_map(stops).collect()
 }
 
 fn now_ms() -> i64 {

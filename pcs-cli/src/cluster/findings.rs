@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
+use model::group::ContactState;
 use model::{Interval, Score};
 use pcs::cluster::protocol::HostFacts;
 use pengine::explain::{Cause, Explanation, NodeAccount};
 use serde::Serialize;
+use status::durations::Durations;
 use status::fencings::Outcome;
-use status::live::LiveInfo;
+use status::live::{LiveInfo, LiveNode};
 use status::order_circle::Circle;
 
 /// Clocks may differ by so much; the logs of two nodes cannot be compared otherwise.
@@ -20,6 +22,10 @@ const FREE_PERCENT: u8 = 5;
 /// How a cluster gets its first fence device.
 const CREATE_DEVICE: &str =
     "pcs stonith create NAME AGENT OPTION=VALUE... ('pcs stonith list' shows the agents)";
+
+/// What a firewall must let through.
+const OPEN_PORTS: &str =
+    "open TCP 2224 and the cluster's port, as a rule 5405, for TCP and UDP between all nodes";
 
 /// Something that should be changed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -33,6 +39,8 @@ pub(super) struct ClusterFacts<'a> {
     pub(super) document: &'a Element,
     pub(super) explained: &'a [Explanation],
     pub(super) info: &'a LiveInfo,
+    /// How long the stops of each resource took, as far as the journal knows.
+    pub(super) stops: &'a BTreeMap<String, Durations>,
     /// What the hosts say of themselves, or why they do not.
     pub(super) hosts: &'a BTreeMap<String, Result<HostFacts, String>>,
     /// The time here when they were asked, and when all had answered.
@@ -48,6 +56,7 @@ impl ClusterFacts<'_> {
     pub(super) fn findings(&self) -> Vec<Finding> {
         let mut all = self.fencing();
         all.extend(self.hosts());
+        all.extend(self.firewalls());
         all.extend(self.links());
         all.extend(self.circles());
         let primitives = cib::resources::primitives(self.document);
@@ -55,8 +64,9 @@ impl ClusterFacts<'_> {
         for resource in services {
             all.extend(self.resource(&status::effective::with_template(self.document, resource)));
         }
-        let warnings = &self.info.warnings;
-        all.extend(warnings.iter().map(|text| finding(text, "see 'pcs status'")));
+        let remedy =
+            |text: &str| if text.contains("firewall") { OPEN_PORTS } else { "see 'pcs status'" };
+        all.extend(self.info.warnings.iter().map(|text| finding(text, remedy(text))));
         all
     }
 
@@ -162,6 +172,29 @@ impl ClusterFacts<'_> {
         all
     }
 
+    /// Finds the hosts that answer on the port of pcsd, while nothing arrives from them on that of the cluster.
+    fn firewalls(&self) -> Vec<Finding> {
+        let is_unheard = |node: &&LiveNode| {
+            let heard = self.info.membership.node(node.id);
+            !node.member
+                && self.hosts.get(&node.name).is_some_and(Result::is_ok)
+                && heard
+                    .is_none_or(|heard| !heard.unreadable && heard.contact == ContactState::Silent)
+        };
+        let told = self.info.nodes.iter().filter(is_unheard).map(|LiveNode { name, away, .. }| {
+            let start = format!("pcs cluster start {name}");
+            if away.is_some_and(|away| away.orderly) {
+                return finding(format!("{name} was stopped, and cannot take over"), start);
+            }
+            let text = format!(
+                "{name} answers, but no packets of the cluster arrive from it: the cluster does not run there, or \
+                 a firewall drops them"
+            );
+            finding(text, format!("{start}; if it runs already, {OPEN_PORTS}"))
+        });
+        told.collect()
+    }
+
     fn links(&self) -> Vec<Finding> {
         let nodes = &self.info.membership.nodes;
         let mut all = Vec::new();
@@ -217,12 +250,11 @@ impl ClusterFacts<'_> {
             };
             all.push(finding(text, format!("pcs resource explain {id}")));
         }
-        let usual = self.longest(id, "stop");
-        let limit = operations().find(|operation| operation.get("name") == Some("stop"));
-        let limit = limit.and_then(|stop| stop.get("timeout")).and_then(|text| text.parse().ok());
-        if let (Some(usual), Some(Interval(limit))) = (usual, limit)
-            && usual * 2 > limit
-        {
+        // the status section has only the last stop, and not even that after the next start
+        let usual =
+            self.stops.get(id).map(|stops| stops.usual_ms).or_else(|| self.longest(id, "stop"));
+        let limit = status::past_text::limit_ms(self.document, id, "stop", 0);
+        if let Some(usual) = usual.filter(|usual| usual * 2 > limit) {
             let text = format!("a stop of {id} took {usual} ms, and has {limit} ms at most");
             let remedy =
                 format!("pcs resource update {id} op stop timeout={}s", usual * 3 / 1000 + 1);
@@ -285,17 +317,28 @@ mod tests {
     use super::*;
 
     fn findings(document: &str, facts: HostFacts) -> Vec<String> {
+        let all = with_more(document, facts, &LiveInfo::default(), &BTreeMap::new());
+        all.into_iter().map(|finding| finding.text).collect()
+    }
+
+    fn with_more(
+        document: &str,
+        facts: HostFacts,
+        info: &LiveInfo,
+        stops: &BTreeMap<String, Durations>,
+    ) -> Vec<Finding> {
         let document = cib::parse(document).unwrap();
         let explained =
             pengine::explain::explain(&document, model::WallTime(0), &pengine::Options::default());
         let all = ClusterFacts {
             document: &document,
             explained: &explained.resources,
-            info: &LiveInfo::default(),
+            info,
+            stops,
             hosts: &BTreeMap::from([("ser2".to_owned(), Ok(facts))]),
             asked_ms: (100_000, 100_100),
         };
-        all.findings().into_iter().map(|finding| finding.text).collect()
+        all.findings()
     }
 
     const GOOD: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o">
@@ -376,6 +419,42 @@ mod tests {
         assert!(found[1].contains("clock of ser2 is 10 s off"), "{found:?}");
         assert!(found[2].contains("1 % of /var/log on ser2"), "{found:?}");
         assert!(found[3].contains("ocf:heartbeat:pgsql"), "{found:?}");
+    }
+
+    #[test]
+    fn a_host_that_answers_and_is_not_heard_may_be_behind_a_firewall() {
+        let found = |member, away| {
+            let node =
+                LiveNode { id: 2, name: "ser2".to_owned(), member, away, ..LiveNode::default() };
+            let info = LiveInfo { nodes: vec![node], ..LiveInfo::default() };
+            with_more(GOOD, host(), &info, &BTreeMap::new()).get(1).cloned()
+        };
+        assert_eq!(found(true, None), None);
+        let unheard = found(false, None).unwrap();
+        assert!(
+            unheard.text.contains("firewall") && unheard.remedy.contains("5405"),
+            "{unheard:?}"
+        );
+        let stopped = found(false, Some(status::events::Away { since: 1, orderly: true }));
+        assert_eq!(stopped.unwrap().remedy, "pcs cluster start ser2");
+    }
+
+    #[test]
+    fn a_usual_stop_is_compared_with_the_limit_wherever_that_comes_from() {
+        let found = |document: &str, usual_ms| {
+            let usual =
+                Durations { action: "stop".to_owned(), runs: 3, usual_ms, longest_ms: 60_000 };
+            let stops = BTreeMap::from([("web".to_owned(), usual)]);
+            let all = with_more(document, host(), &LiveInfo::default(), &stops);
+            all.get(1).map(|finding| finding.text.clone()).unwrap_or_default()
+        };
+        let unset = GOOD.replace(r#"<op id="s" name="stop" interval="0" timeout="5s"/>"#, "");
+        assert_eq!(found(&unset, 9_000), "");
+        assert_eq!(found(&unset, 15_000), "a stop of web took 15000 ms, and has 20000 ms at most");
+        let defaults = r#"<op_defaults><meta_attributes id="d"><nvpair id="t" name="timeout" value="10s"/>
+            </meta_attributes></op_defaults></configuration>"#;
+        let short = unset.replace("</configuration>", defaults);
+        assert_eq!(found(&short, 9_000), "a stop of web took 9000 ms, and has 10000 ms at most");
     }
 
     #[test]
