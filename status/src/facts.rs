@@ -45,7 +45,7 @@ pub fn warnings(info: &LiveInfo, status: &Status) -> Vec<String> {
     };
     let (urgent, others): (Vec<&String>, Vec<&String>) =
         info.warnings.iter().partition(|text| text.starts_with("UNSAFE"));
-    let mut warnings: Vec<String> = urgent.into_iter().cloned().collect();
+    let mut warnings: Vec<String> = urgent.into_iter().map(with_time).collect();
     // it may be the reason that a warning gives
     let is_known = |text: &&String| info.warnings.iter().any(|known| known.contains(*text));
     warnings.extend(info.log.obstacle.iter().filter(|text| !is_known(text)).cloned());

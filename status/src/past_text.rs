@@ -41,7 +41,7 @@ pub fn failures(id: &str, status: &Status, document: &Element) -> Vec<String> {
             Some(at) if forgotten_after > 0 => {
                 format!("forgotten at {}", time(at.saturating_add(forgotten_after)))
             }
-            _ => format!("'pcs resource cleanup {base}' forgets it"),
+            _ => format!("never forgotten by itself, 'pcs resource cleanup {base}' forgets it"),
         };
         format!("failed on {}{often}; {end}", failed.node)
     })
@@ -144,7 +144,10 @@ mod tests {
         };
         assert!(has_failed("web", &document("")) && !has_failed("db", &document("")));
         let start = format!("failed on n1 2 times, last at {}; ", time(1_000));
-        assert_eq!(told(""), format!("{start}'pcs resource cleanup web' forgets it"));
+        assert_eq!(
+            told(""),
+            format!("{start}never forgotten by itself, 'pcs resource cleanup web' forgets it")
+        );
         let timeout = r#"<nvpair id="t" name="failure-timeout" value="1h"/>"#;
         assert_eq!(told(timeout), format!("{start}forgotten at {}", time(4_600)));
     }

@@ -28,7 +28,7 @@ fn how_often_something_failed_is_said_as_people_say_it() {
         "{once}"
     );
     assert!(
-        once.contains("It failed on ser1 once; 'pcs resource cleanup web' forgets it"),
+        once.contains("It failed on ser1 once; never forgotten by itself, 'pcs resource cleanup web' forgets it"),
         "{once}"
     );
     assert!(explained("3").contains("it failed here 3 times"));

@@ -324,5 +324,13 @@ fn plans(world: &mut World) -> Told {
     world.refuses(left, long_ago, &["No node has kept"])?;
     let checkpoints = world.does(left, "pcs config checkpoint --full")?.stdout;
     let last = checkpoints.rsplit("date").next().unwrap_or_default();
-    want(last.contains("root with pcs on ") && last.contains("target-role"), || checkpoints.clone())
+    want(last.contains("root with pcs on ") && last.contains("target-role"), || {
+        checkpoints.clone()
+    })?;
+    let away = world.name(gone).to_owned();
+    world.does(left, &format!("pcs cluster stop {away}"))?;
+    world.does(left, &format!("pcs constraint location web prefers {away}"))?;
+    world.until_idle(left)?;
+    let up = format!("pcs resource explain web --node-up {away}");
+    world.says(left, &up, &[&format!("-> {away}")]).map(drop)
 }

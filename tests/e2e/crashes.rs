@@ -31,7 +31,7 @@ fn half_a_pair(world: &mut World) -> Told {
         let other = 1 - home;
         world.crash(home)?;
         world.started_on(other, "one", other)?;
-        world.until_says(other, "pcs status", &["UNSAFE", "OFFLINE"])?;
+        world.until_says(other, "pcs status", &["UNSAFE", "prevents that) (since ", "OFFLINE"])?;
         world.does(other, "pcs resource update one op monitor interval=15s")?;
         world.cluster.reboot(home)?;
         world.online(other, 2)?;

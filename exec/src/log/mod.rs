@@ -4,6 +4,7 @@
 mod file;
 mod queue;
 mod system;
+mod time;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -23,6 +24,7 @@ pub use file::open;
 use crate::files::{Keeping, Owner};
 use crate::pacemaker::Settings;
 use queue::Queue;
+use time::LocalTime;
 
 /// What is logged, in the form of tracing's filters (`debug`, `info,membership=debug`).
 const FILTER_VARIABLE: &str = "SYSTOLE_LOG";
@@ -150,7 +152,11 @@ pub fn start(setup: &Setup) -> Log {
     if echoes {
         main.add(None, "log to stderr", system::Stderr, &mut complaints);
     }
-    let main = tracing_subscriber::fmt::layer().with_ansi(false).with_writer(main);
+    let time = LocalTime(crate::zone::local_zone());
+    let main = tracing_subscriber::fmt::layer()
+        .with_ansi(false)
+        .with_timer(time.clone())
+        .with_writer(main);
 
     let mut system = Route::default();
     if journal {
@@ -182,8 +188,11 @@ pub fn start(setup: &Setup) -> Log {
     }
     let apart =
         tracing_subscriber::fmt::layer().with_ansi(false).with_target(false).with_writer(apart);
-    let apart =
-        if setup.membership.timestamps { apart.boxed() } else { apart.without_time().boxed() };
+    let apart = if setup.membership.timestamps {
+        apart.with_timer(time).boxed()
+    } else {
+        apart.without_time().boxed()
+    };
     let apart = apart.with_filter(filter_fn(is_of_membership));
 
     let all = tracing_subscriber::registry().with(filter).with(main).with(system).with(apart);

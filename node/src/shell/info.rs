@@ -19,24 +19,15 @@ use super::troubles;
 
 /// Makes the whole picture.
 pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
-    let told = troubles::all(daemon);
+    let mut told = troubles::of_this_side(daemon);
+    told.extend(troubles::all(daemon));
     let core = &daemon.core;
     let settings = core.settings();
     let name = |id: NodeId| daemon.name(id);
     let now = daemon.now();
     let consensus = core.consensus();
     let leadership = core.leadership();
-    let mut warnings = Vec::new();
-    if core.is_unsafe() {
-        warnings.push(
-            "UNSAFE: peer not fenced: if it still runs, both nodes run the same resources ('pcs stonith create' adds \
-             a fence device, which prevents that)"
-                .to_owned(),
-        );
-    }
-    warnings.extend(core.why_not_alone().map(str::to_owned));
-    warnings.extend(core.unwritten_decisions());
-    warnings.extend(told.iter().map(|trouble| trouble.text.clone()));
+    let warnings = told.iter().map(|trouble| trouble.text.clone()).collect();
     let times = |is_event: bool| {
         let told = told.iter().filter(|trouble| trouble.is_event == is_event);
         told.map(|trouble| (trouble.text.clone(), trouble.at)).collect()

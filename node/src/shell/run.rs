@@ -81,6 +81,8 @@ pub(super) struct Daemon {
     pub(super) planned: mpsc::Receiver<(u64, Result<Plan, String>)>,
     pub(super) showing: Showing,
     pub(super) troubles: Troubles,
+    /// What the other members are not told: they know it themselves.
+    pub(super) troubles_of_this_side: Troubles,
     /// What can be seen of nodes that are away.
     pub(super) absent: Absent,
     /// What the scheduler said about its last input: it is logged once.
@@ -257,6 +259,8 @@ impl Daemon {
         }
         self.troubles_seen = now;
         self.look_for_the_absent();
+        // their beginnings are noted, also while nobody asks
+        troubles::of_this_side(self);
         for node in self.unconnected.keys() {
             // the heartbeats may have found it at another address since
             self.peers.found(*node, self.heartbeats.addresses(*node));

@@ -311,6 +311,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         planned,
         showing,
         troubles,
+        troubles_of_this_side: Troubles::default(),
         absent: Absent::new(paths),
         remarks: BTreeSet::new(),
         troubles_seen: Duration::ZERO,

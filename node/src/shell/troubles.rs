@@ -102,6 +102,20 @@ fn unconnected(daemon: &Daemon) -> impl Iterator<Item = NodeId> {
     daemon.unconnected.iter().filter(move |(_, since)| late(since)).map(|(node, _)| *node)
 }
 
+/// Returns what this node has done, or cannot do, because others are missing. Each side of a split cluster has its own.
+pub(super) fn of_this_side(daemon: &mut Daemon) -> Vec<Trouble> {
+    let core = &daemon.core;
+    let unfenced = core.is_unsafe().then(|| {
+        "UNSAFE: peer not fenced: if it still runs, both nodes run the same resources ('pcs stonith create' adds a \
+         fence device, which prevents that)"
+            .to_owned()
+    });
+    let alone = unfenced.into_iter().chain(core.why_not_alone().map(str::to_owned));
+    let lasting = alone.chain(core.unwritten_decisions()).collect();
+    let (at, now) = (daemon.now().wall.secs(), daemon.began.elapsed());
+    daemon.troubles_of_this_side.update(lasting, at, now)
+}
+
 /// Returns what is wrong on this host.
 fn own(daemon: &mut Daemon) -> Vec<Trouble> {
     let lasting = lasting(daemon);
