@@ -4,6 +4,7 @@
 mod balancer;
 mod commands;
 mod failover;
+mod journal;
 mod monitors;
 mod options;
 mod steps;
@@ -35,6 +36,7 @@ const USAGE: &str = "usage: systole bench WHAT [--nodes N] [--runs N] [--json]
   memory      PSS of all our processes on an idle node
   scale       1,000 resources pushed at once, until all are started
   monitors    processor time for the monitors of 1,000 addresses on one node
+  journal     processor time of a node that keeps 50 events a second
   balancer    processor time for the checks of 2,000 real servers each second; loss of a server and of a
               director, beside keepalived, which is installed with apt-get
 
@@ -102,6 +104,7 @@ fn measure(mut cluster: Cluster, options: &Options) -> Result<(), LabError> {
         "commands" => commands::run(&cluster, options, &mut table)?,
         "memory" => memory(&cluster, options, &mut table)?,
         "monitors" => monitors::run(&cluster, options, &mut table)?,
+        "journal" => journal::run(&cluster, options, &mut table)?,
         "balancer" => balancer::run(&mut cluster, options, &mut table)?,
         _ => scale(&cluster, options, &mut table)?,
     }

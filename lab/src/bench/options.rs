@@ -85,7 +85,8 @@ pub(super) fn options(arguments: &[OsString]) -> Result<Options, String> {
             other => return Err(format!("`{other}` is no option of the benchmarks")),
         }
     }
-    let known = ["failover", "formation", "commands", "memory", "scale", "monitors", "balancer"];
+    let known =
+        ["failover", "formation", "commands", "memory", "scale", "monitors", "journal", "balancer"];
     if !known.contains(&options.what.as_str()) {
         return Err(format!("name one of {}", known.join(", ")));
     }

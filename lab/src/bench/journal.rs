@@ -1,0 +1,82 @@
+//! `bench journal`: what it costs a node to keep the events of its cluster.
+
+use std::fs;
+use std::time::{Duration, Instant};
+
+use super::options::Options;
+use super::steps::{failed, until_idle};
+use super::table::Table;
+use crate::cluster::Cluster;
+use crate::face::pause;
+use crate::hosts::{Host, LabError};
+
+/// The figure is for so many events a second.
+const RATE: f64 = 50.0;
+
+/// How long each look at processor time is.
+const WINDOW: Duration = Duration::from_secs(10);
+
+/// Each refresh of a resource makes five events or so.
+const REFRESH_EVERY: Duration = Duration::from_millis(100);
+
+const EVENTS: &str = "cat /var/lib/pacemaker/events/* | wc -l";
+
+/// Has a resource probed again and again, and measures a node that neither decides nor runs it. The figure is an upper
+/// limit: that node follows the status section, too.
+pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {
+    cluster.start_all()?;
+    cluster.must(0, "pcs property set stonith-enabled=false")?;
+    let dc = cluster.must(0, "crmadmin -D -q")?.both();
+    let hosts = cluster.lab.hosts();
+    let busy =
+        hosts.iter().position(|host| host.name() == dc.trim()).ok_or_else(|| failed("no DC"))?;
+    let (name, other) = (hosts[busy].name(), (busy + 1) % hosts.len());
+    cluster.must(0, "pcs resource create web ocf:heartbeat:Dummy op monitor interval=1h")?;
+    cluster.must(0, &format!("pcs constraint location web prefers {name}"))?;
+    until_idle(cluster, 0)?;
+    let events = || -> Result<f64, LabError> {
+        let count = cluster.must(other, EVENTS)?.stdout.trim().parse();
+        count.map_err(|_| failed("the events cannot be counted"))
+    };
+    let refresh = format!("crm_resource --refresh --resource web --node {name}");
+    for _ in 0..options.runs {
+        let idle = share_of_a_core(&hosts[other], || Ok(()))?;
+        let (before, began) = (events()?, Instant::now());
+        let used = share_of_a_core(&hosts[other], || cluster.must(busy, &refresh).map(drop))?;
+        let rate = (events()? - before) / began.elapsed().as_secs_f64();
+        let hundredths = |number: f64| (number * 100.0).round() / 100.0;
+        table.row("events_a_second").add(rate.round());
+        table.row("idle_percent_of_a_core").add(hundredths(idle * 100.0));
+        table
+            .row("more_percent_for_50_events")
+            .add(hundredths((used - idle) * 100.0 * RATE / rate));
+    }
+    Ok(())
+}
+
+/// Does something at a steady pace for a while, and returns which share of a core a host's node daemon used meanwhile.
+fn share_of_a_core(
+    host: &Host,
+    mut step: impl FnMut() -> Result<(), LabError>,
+) -> Result<f64, LabError> {
+    let (began, before) = (Instant::now(), processor_time(host)?);
+    while began.elapsed() < WINDOW {
+        let stepped = Instant::now();
+        step()?;
+        pause(REFRESH_EVERY.saturating_sub(stepped.elapsed()));
+    }
+    Ok(processor_time(host)?.saturating_sub(before).div_duration_f64(began.elapsed()))
+}
+
+/// Returns how long the threads of the node daemon have run; ticks are too coarse for a fraction of a percent.
+fn processor_time(host: &Host) -> Result<Duration, LabError> {
+    let mut nanoseconds = 0;
+    for pid in host.processes_like("systole node")? {
+        for thread in fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten() {
+            let text = fs::read_to_string(thread.path().join("schedstat")).unwrap_or_default();
+            nanoseconds +=
+                text.split(' ').next().and_then(|word| word.parse().ok()).unwrap_or(0_u64);
+        }
+    }
+    Ok(Duration::from_nanos(nanoseconds))
+}
