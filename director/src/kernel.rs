@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use crate::core::{Balancer, Forward, Place, Settings, Table};
+use crate::core::{Balancer, Forward, Place, Rates, Settings, Table};
 use crate::ipvs::{self, Ipvs};
 use crate::nftables::{self, Nftables};
 
@@ -105,9 +105,19 @@ impl Kernel {
     /// Counts the open connections of each server.
     pub(crate) fn count(&self, settings: &Settings) -> io::Result<BTreeMap<Place, u64>> {
         match self.made {
-            Made::Ipvs(_) => ipvs::count(settings),
+            Made::Ipvs(_) => {
+                let loads = ipvs::loads(settings)?.into_iter();
+                Ok(loads.map(|(place, load)| (place, load.connections)).collect())
+            }
             Made::Nftables(_) => nftables::count(settings),
         }
+    }
+
+    /// Returns what passes to each server in a second. Only the kernel's own balancer estimates that.
+    pub(crate) fn rates(&self, settings: &Settings) -> Option<BTreeMap<Place, Rates>> {
+        let Made::Ipvs(_) = self.made else { return None };
+        let loads = ipvs::loads(settings).ok()?.into_iter();
+        Some(loads.map(|(place, load)| (place, load.rates)).collect())
     }
 
     /// Ends the connections to servers that are no longer there.

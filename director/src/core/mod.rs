@@ -5,6 +5,7 @@
 mod balancer;
 mod check;
 mod health;
+mod rates;
 mod services;
 mod settings;
 mod shares;
@@ -14,6 +15,7 @@ mod words;
 pub use balancer::Balancer;
 pub use check::{Answer, Check, Probe, Status};
 pub use health::{Change, Effect, Event, Health, Monitor, Timing};
+pub use rates::Rates;
 pub use services::{Options, Service, ServiceKey, Services, Step, Target, protocol_number, steps};
 pub use settings::{
     Backend, Forward, NAMES, Protocol, Scheduler, Server, Settings, VirtualAddress,

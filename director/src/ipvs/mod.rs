@@ -78,8 +78,8 @@ fn change(
     steps(&now, wanted).iter().try_for_each(|step| tables::carry_out(kernel, step))
 }
 
-/// Counts the open connections of each server.
-pub(crate) fn count(settings: &Settings) -> io::Result<BTreeMap<Place, u64>> {
+/// Returns what each server has to do.
+pub(crate) fn loads(settings: &Settings) -> io::Result<BTreeMap<Place, tables::Load>> {
     let ours =
         settings.services(&settings.virtuals.iter().map(|a| (*a, Default::default())).collect());
     match Connection::open()? {

@@ -8,7 +8,7 @@ use netlink_packet_core::DefaultNla;
 use nix::errno::Errno;
 
 use super::netlink::{Attributes, Connection, attribute, attributes, nested};
-use crate::core::{Forward, Options, Place, Service, ServiceKey, Services, Step, Target};
+use crate::core::{Forward, Options, Place, Rates, Service, ServiceKey, Services, Step, Target};
 
 /// Numbers of commands.
 mod command {
@@ -48,6 +48,36 @@ mod dest {
     pub(super) const U_THRESH: u16 = 5;
     pub(super) const L_THRESH: u16 = 6;
     pub(super) const ACTIVE_CONNS: u16 = 7;
+    pub(super) const STATS: u16 = 10;
+}
+
+/// Attributes of the statistics of a real server: what the kernel estimates for a second.
+mod stats {
+    pub(super) const CPS: u16 = 6;
+    pub(super) const INBPS: u16 = 9;
+    pub(super) const OUTBPS: u16 = 10;
+}
+
+/// What a real server has to do.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Load {
+    pub(crate) connections: u64,
+    pub(crate) rates: Rates,
+}
+
+impl Load {
+    /// Adds what it does for one virtual server.
+    fn add(&mut self, parts: &Attributes) -> io::Result<()> {
+        self.connections += u64::from(number(parts, dest::ACTIVE_CONNS));
+        let Some(estimates) = parts.get(&dest::STATS) else { return Ok(()) };
+        let estimates = attributes(estimates)?;
+        let rate = |kind| u64::from(number(&estimates, kind));
+        self.rates += Rates {
+            connections: rate(stats::CPS),
+            bytes: rate(stats::INBPS) + rate(stats::OUTBPS),
+        };
+        Ok(())
+    }
 }
 
 /// The flags that are ours to set; the kernel has others of its own.
@@ -56,12 +86,12 @@ const FLAGS: u32 = Options::PERSISTENT | Options::ONE_PACKET | Options::FALLBACK
 const IPV4: u16 = 2;
 const IPV6: u16 = 10;
 
-/// Returns the virtual servers with these keys, and the open connections of each real one.
+/// Returns the virtual servers with these keys, and the load of each real one.
 pub(super) fn read(
     kernel: &Connection,
     is_ours: impl Fn(&ServiceKey) -> bool,
-) -> io::Result<(Services, BTreeMap<Place, u64>)> {
-    let (mut services, mut connections) = (Services::new(), BTreeMap::new());
+) -> io::Result<(Services, BTreeMap<Place, Load>)> {
+    let (mut services, mut loads) = (Services::new(), BTreeMap::<Place, Load>::new());
     for answer in kernel.list(command::GET_SERVICE, &[])? {
         let Some(parts) = answer.get(&SERVICE) else { continue };
         let parts = attributes(parts)?;
@@ -71,14 +101,13 @@ pub(super) fn read(
             let Some(parts) = answer.get(&DEST) else { continue };
             let parts = attributes(parts)?;
             if let Some((place, target)) = target(&parts, key.is_ipv4()) {
-                *connections.entry(place).or_default() +=
-                    u64::from(number(&parts, dest::ACTIVE_CONNS));
+                loads.entry(place).or_default().add(&parts)?;
                 targets.insert(place, target);
             }
         }
         services.insert(key, Service { options: options(&parts, key.is_ipv4()), targets });
     }
-    Ok((services, connections))
+    Ok((services, loads))
 }
 
 /// Carries out a step.
@@ -259,6 +288,17 @@ mod tests {
         let mut bytes = vec![0; parts.buffer_len()];
         parts.emit(&mut bytes);
         attributes(&bytes).unwrap()
+    }
+
+    #[test]
+    fn the_load_of_a_server_is_the_sum_over_its_virtual_servers() {
+        let value = |kind, number: u32| attribute(kind, &number.to_ne_bytes());
+        let estimates = [value(stats::CPS, 7), value(stats::INBPS, 100), value(stats::OUTBPS, 900)];
+        let parts = again(&[value(dest::ACTIVE_CONNS, 3), nested(dest::STATS, &estimates)]);
+        let mut load = Load::default();
+        load.add(&parts).unwrap();
+        load.add(&parts).unwrap();
+        assert_eq!(load, Load { connections: 6, rates: Rates { connections: 14, bytes: 2_000 } });
     }
 
     #[test]

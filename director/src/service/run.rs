@@ -18,7 +18,7 @@ use super::control::{Answer, Question, socket};
 use super::{Server, State};
 use crate::asking::{self, Asker};
 use crate::core::{
-    Answer as Checked, Change, Check, Effect, Event, Health, Monitor, Place, Pool, Probe,
+    Answer as Checked, Change, Check, Effect, Event, Health, Monitor, Place, Pool, Probe, Rates,
     Scheduler, Settings, Table, least,
 };
 use crate::kernel::Kernel;
@@ -210,6 +210,7 @@ impl Director {
                 since: now_as_text(),
                 why: "its first check is under way".to_owned(),
                 connections: None,
+                rates: None,
             };
             self.attributes.set(Server::attribute(&self.id, &name), server.value());
             self.servers.insert(name, server);
@@ -287,7 +288,10 @@ impl Director {
             if former != Some(state) {
                 let since = now_as_text();
                 let why = change.why.clone();
-                news.push((former, Server { name, state, since, why, connections: None }));
+                news.push((
+                    former,
+                    Server { name, state, since, why, connections: None, rates: None },
+                ));
             }
         }
         for (former, server) in news {
@@ -427,8 +431,10 @@ impl Director {
         match question {
             Question::Status => {
                 self.count();
-                answer.servers =
-                    self.servers.values().map(|server| self.with_count(server)).collect();
+                let rates = self.kernel.rates(&self.settings);
+                let told =
+                    self.servers.values().map(|server| self.with_load(server, rates.as_ref()));
+                answer.servers = told.collect();
             }
             Question::Check => {
                 if !self.kernel.is_there().await {
@@ -459,7 +465,7 @@ impl Director {
         answer
     }
 
-    fn with_count(&self, server: &Server) -> Server {
+    fn with_load(&self, server: &Server, rates: Option<&BTreeMap<Place, Rates>>) -> Server {
         if !self.kernel.has_counts(&self.settings) {
             return server.clone();
         }
@@ -471,7 +477,13 @@ impl Director {
             })
         };
         let counts = self.connections.iter().filter(|(place, _)| is_it(place));
-        Server { connections: Some(counts.map(|(_, count)| count).sum()), ..server.clone() }
+        let connections = Some(counts.map(|(_, count)| count).sum());
+        let rates = rates.map(|all| {
+            let mut sum = Rates::default();
+            all.iter().filter(|(place, _)| is_it(place)).for_each(|(_, rates)| sum += *rates);
+            sum
+        });
+        Server { connections, rates, ..server.clone() }
     }
 }
 

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::core::Rates;
+
 /// Node attributes with the states of servers begin like this, then come the director's id and the server's name.
 pub const ATTRIBUTE: &str = "director-";
 
@@ -31,6 +33,9 @@ pub struct Server {
     /// How many connections it has; none where they cannot be counted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connections: Option<u64>,
+    /// What it gets in a second; none where the kernel does not estimate that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rates: Option<Rates>,
 }
 
 impl Server {
@@ -60,7 +65,7 @@ impl Server {
             _ => return None,
         };
         let (since, why) = (since.to_owned(), why.to_owned());
-        Some(Self { name: name.to_owned(), state, since, why, connections: None })
+        Some(Self { name: name.to_owned(), state, since, why, connections: None, rates: None })
     }
 }
 
@@ -76,6 +81,7 @@ mod tests {
             since: "2026-01-02T03:04:05Z".into(),
             why: "its answer is 503: busy".into(),
             connections: None,
+            rates: None,
         };
         assert_eq!(Server::from_value(&server.name, &server.value()), Some(server));
         assert_eq!(Server::from_value("a", "5"), None);

@@ -142,6 +142,16 @@ fn direct(hosts: &mut [KernelHost]) -> Result<usize, LabError> {
             return Err(LabError::Journal(format!("a real server says that it has it: {known}")));
         }
     }
+    let rates =
+        "pcs director status | awk '$2 == \"up\" && $6 > 0 { found = 1 } END { exit !found }'";
+    let began = Instant::now();
+    while hosts[home].run(rates, PATIENCE)?.code != 0 {
+        if began.elapsed() > PATIENCE {
+            return Err(LabError::Journal(must(&mut hosts[home], "pcs director status")?));
+        }
+        answered_by(hosts, home, &["ser3", "ser4"])?;
+    }
+    out(must(&mut hosts[home], "pcs director status")?.trim_end());
     out("  a server is drained; another one ends and comes back");
     must(&mut hosts[0], "pcs director drain web 172.25.0.3")?;
     answered_by(hosts, home, &["ser4"])?;

@@ -1,13 +1,16 @@
 //! `pcs director status`: the real servers of each director.
 
 use cib::Element;
-use director::core::{Check, Settings};
+use director::core::{Check, Rates, Settings};
 use director::service::{self, Asked, Server, State};
 use pcs::director::Director;
 use serde::Serialize;
 
 use crate::context::{Cli, Context, Failure};
 use crate::json;
+
+/// The columns with rates, which are left out where no server has any.
+const RATES: std::ops::Range<usize> = 4..6;
 
 /// A director as it is now.
 #[derive(Debug, Serialize)]
@@ -29,6 +32,8 @@ struct Row {
     state: &'static str,
     weight: u32,
     connections: Option<u64>,
+    /// Connections and bytes a second.
+    rates: Option<Rates>,
     since: Option<String>,
     why: Option<String>,
 }
@@ -125,6 +130,7 @@ fn row(settings: &Settings, server: &director::core::Server, known: &Known) -> R
         },
         weight: if is_used { server.weight } else { 0 },
         connections: told.as_ref().and_then(|told| told.connections),
+        rates: told.as_ref().and_then(|told| told.rates),
         since: told.as_ref().map(|told| told.since.clone()).or(since),
         why: told.map(|told| told.why).or(why.map(str::to_owned)),
     }
@@ -167,21 +173,27 @@ fn text(director: &Now) -> Vec<String> {
         return lines;
     }
     let dash = || "-".to_owned();
-    let titles = ["server", "state", "weight", "connections", "since", "why"].map(str::to_owned);
+    let titles = ["server", "state", "weight", "connections", "new/s", "bytes/s", "since", "why"];
     let rows = director.servers.iter().map(|row| {
-        [
+        vec![
             row.server.clone(),
             row.state.to_owned(),
             row.weight.to_string(),
             row.connections.map_or_else(dash, |count| count.to_string()),
+            row.rates.map_or_else(dash, |rates| rates.connections.to_string()),
+            row.rates.map_or_else(dash, |rates| rates.bytes.to_string()),
             row.since.clone().unwrap_or_else(dash),
             row.why.clone().unwrap_or_else(dash),
         ]
     });
-    let rows: Vec<[String; 6]> = std::iter::once(titles).chain(rows).collect();
+    let mut rows: Vec<Vec<String>> =
+        std::iter::once(titles.map(str::to_owned).to_vec()).chain(rows).collect();
+    if director.servers.iter().all(|row| row.rates.is_none()) {
+        rows.iter_mut().for_each(|row| drop(row.drain(RATES)));
+    }
     let width =
         |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
-    let widths: Vec<usize> = (0..6).map(width).collect();
+    let widths: Vec<usize> = (0..rows[0].len()).map(width).collect();
     for row in &rows {
         let cells = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:<width$}"));
         lines.push(format!("  {}", cells.collect::<Vec<_>>().join("  ")).trim_end().to_owned());
