@@ -74,6 +74,8 @@ fn balance(world: &mut World) -> Told {
     answered_by(world, &["ser3", "ser4"])?;
 
     // a server that ends is taken out, and all nodes know it
+    world.does(0, "pcs alert create id=note path=systole:file")?;
+    world.does(0, "pcs alert recipient add note value=/tmp/events")?;
     end(world, 2, 80)?;
     for host in [home, other] {
         world.until_says(
@@ -84,6 +86,10 @@ fn balance(world: &mut World) -> Told {
     }
     answered_by(world, &["ser4"])?;
     want(world.log(home).contains("server 172.25.0.3 is down"), || "the log is silent".into())?;
+    world.wait("an alert about the server", || {
+        let told = |host| world.run(host, "grep -q '172.25.0.3.*down' /tmp/events");
+        Ok(told(home)?.code == 0 || told(other)?.code == 0)
+    })?;
     serve(world, 2, 80, "ser3")?;
     answered_by(world, &["ser3", "ser4"])?;
     world.until_says(other, "pcs director status", &["172.25.0.3  up", "answers again"])?;
@@ -137,10 +143,15 @@ fn balance(world: &mut World) -> Told {
 
     // with no server left there is still somebody who says sorry
     serve(world, 3, 81, "sorry")?;
-    world.does(other, "pcs resource update web sorry=172.25.0.4:81")?;
+    let scripts = "quorum_down='touch /tmp/too-few' quorum_up='rm -f /tmp/too-few'";
+    world.does(other, &format!("pcs resource update web sorry=172.25.0.4:81 {scripts} --wait"))?;
     end(world, 2, 80)?;
     end(world, 3, 80)?;
     answered_by(world, &["sorry"])?;
+    world.until_says(other, "ls /tmp", &["too-few"])?;
+    serve(world, 2, 80, "ser3")?;
+    answered_by(world, &["ser3"])?;
+    world.until_silent(other, "ls /tmp", "too-few")?;
     world.does(other, "pcs director delete web")?;
     world.refuses(other, "nft list table ip systole_web", &[])?;
     world.says(other, "pcs resource config", &[]).and_then(|said| {

@@ -6,8 +6,14 @@ use crate::world::{Told, World};
 pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_heartbeat_pair_with_ldirectord_moves_in", || World::tell(4, 1, heartbeat)),
     ("a_keepalived_pair_with_virtual_servers_moves_in", || World::tell(4, 2, virtual_servers)),
-    ("a_keepalived_pair_with_a_proxy_moves_in", || World::tell(2, 1, proxy)),
+    ("a_keepalived_pair_with_haproxy_moves_in", || World::tell(2, 1, proxy)),
 ];
+
+/// What this machine lacks for one of these stories, with the way to get it.
+pub(crate) fn missing(story: &str) -> Option<String> {
+    let lacks = story.contains("haproxy") && lab::enter::find_program("haproxy").is_none();
+    lacks.then(|| "haproxy is not installed; on Debian: apt-get install haproxy".to_owned())
+}
 
 /// Writes a file on the first host.
 fn write(world: &World, path: &str, text: &str) -> Told {
@@ -82,7 +88,7 @@ fn virtual_servers(world: &mut World) -> Told {
 fn proxy(world: &mut World) -> Told {
     let file = |priority: u32| {
         format!(
-            "vrrp_script chk_proxy {{\n    script \"test -e /run/80.pid\"\n    interval 1\n    fall 1\n}}\n\
+            "vrrp_script chk_proxy {{\n    script \"pgrep -x haproxy\"\n    interval 1\n    fall 1\n}}\n\
              vrrp_instance VI_1 {{\n    interface eth0\n    virtual_router_id 60\n    priority {priority}\n\
              \x20   virtual_ipaddress {{\n        172.25.0.100/24\n    }}\n    track_script {{\n\
              \x20       chk_proxy\n    }}\n}}\n"
@@ -90,16 +96,20 @@ fn proxy(world: &mut World) -> Told {
     };
     write(world, "/run/one.conf", &file(101))?;
     write(world, "/run/two.conf", &file(100))?;
+    let start = "haproxy -D -f /run/haproxy.cfg -p /run/80.pid >/dev/null 2>&1";
+    let proxy = "defaults\n mode http\n timeout connect 1s\n timeout client 5s\n timeout server 5s\n\
+                 listen web\n bind *:80\n server page 127.0.0.1:8080\n";
     for (host, name) in [(0, "ser1"), (1, "ser2")] {
-        serve(world, host, 80, name)?;
+        serve(world, host, 8080, name)?;
+        world.host(host).write_file("/run/haproxy.cfg", proxy)?;
+        world.does(host, start)?;
     }
     import(world, "ser1=/run/one.conf ser2=/run/two.conf", "ip-172.25.0.100")?;
     answered_by(world, &["ser1"])?;
     // the address leaves a node whose proxy is gone
     end(world, 0, 80)?;
-    world.does(0, "rm /run/80.pid")?;
     answered_by(world, &["ser2"])?;
-    serve(world, 0, 80, "ser1")?;
+    world.does(0, start)?;
     answered_by(world, &["ser1"])?;
     world.crash(0)?;
     answered_by(world, &["ser2"])

@@ -121,7 +121,11 @@ fn main() -> ExitCode {
         .into_iter()
         .map(|story| {
             let name = story.name;
-            let needed = || database::missing(name).or_else(|| clients::missing(name));
+            let needed = || {
+                database::missing(name)
+                    .or_else(|| clients::missing(name))
+                    .or_else(|| imported::missing(name))
+            };
             let missing = missing.clone().or_else(needed);
             Trial::ignorable_test(name, move || match missing {
                 Some(reason) if std::env::var_os("SYSTOLE_NO_SKIPS").is_some() => {

@@ -80,6 +80,34 @@ async fn a_web_server_must_answer_with_the_status_and_text_that_are_wanted() {
 }
 
 #[tokio::test]
+async fn an_encrypted_site_is_asked_for_by_its_name() {
+    let made = rcgen::generate_simple_self_signed(["other.example".to_owned()]).unwrap();
+    let key = rustls::pki_types::PrivateKeyDer::Pkcs8(made.signing_key.serialize_der().into());
+    let provider = std::sync::Arc::new(rustls::crypto::ring::default_provider());
+    let setup =
+        rustls::ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+    let setup =
+        setup.unwrap().with_no_client_auth().with_single_cert(vec![made.cert.der().clone()], key);
+    let acceptor = tokio_rustls::TlsAcceptor::from(std::sync::Arc::new(setup.unwrap()));
+    let listener = TcpListener::bind((HERE, 0)).await.unwrap();
+    let port = listener.local_addr().unwrap().port();
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            let mut stream = acceptor.accept(stream).await.unwrap();
+            let name = stream.get_ref().1.server_name().unwrap_or("nameless").to_owned();
+            stream.read_buf(&mut Vec::new()).await.unwrap();
+            let answer = format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{name}", name.len());
+            stream.write_all(answer.as_bytes()).await.unwrap();
+            stream.shutdown().await.unwrap_or_default();
+        }
+    });
+    let named = [("virtualhost", "shop.example"), ("expect", "^shop.example$")];
+    assert_eq!(ask("https:/", port, &named).await, Ok(()));
+    assert_eq!(ask("https:/", port, &[("expect", "^nameless$")]).await, Ok(()));
+    assert!(ask("https:/", port, &named[1..]).await.unwrap_err().contains("does not contain"));
+}
+
+#[tokio::test]
 async fn a_server_that_says_nothing_is_not_well() {
     let silent = server(true, "").await;
     let answer = ask("smtp", silent, &[("timeout", "50ms")]).await;
