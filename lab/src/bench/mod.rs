@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 use options::Options;
 pub(crate) use steps::until_idle;
 use steps::{PATIENCE, all_started, dummies, serve_address};
-use table::Table;
+pub(crate) use table::Table;
 
 use crate::cluster::{Cluster, ClusterPlan};
 use crate::enter;

@@ -82,6 +82,10 @@ impl Table {
             .map_or_else(|| "the default token".to_owned(), |ms| format!("token: {ms}"));
         let fencing = if options.fencing { ", with fencing" } else { "" };
         out(&format!("{}, {} nodes, {token}{fencing}", options.what, options.nodes));
+        self.print_rows();
+    }
+
+    pub(crate) fn print_rows(&self) {
         out(&format!("  {:<28} {:>10} {:>10} {:>10}  runs", "", "min", "median", "max"));
         for (name, figures) in &self.rows {
             if let Some((min, median, max)) = figures.summary() {

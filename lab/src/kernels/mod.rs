@@ -6,6 +6,7 @@
 //! They are up after about 15 s. `cargo run -p lab --bin kernels` has the command line.
 
 pub mod balancer;
+pub mod keepalived;
 pub mod package;
 pub mod power;
 pub mod services;
@@ -233,6 +234,29 @@ impl KernelHost {
             let _gone = killpg(Pid::from_raw(group), Signal::SIGKILL);
         }
         let _collected = kernel.wait();
+    }
+
+    /// Returns how long the host has used a processor of this machine: its kernel, and every process in it.
+    pub fn processor_time(&self) -> Duration {
+        let Some(group) = self.kernel.as_ref().map(|kernel| kernel.id().to_string()) else {
+            return Duration::ZERO;
+        };
+        let mut ticks = 0;
+        for process in fs::read_dir("/proc").into_iter().flatten().flatten() {
+            let text = fs::read_to_string(process.path().join("stat")).unwrap_or_default();
+            // behind the name in brackets come state, parent and group; utime to cstime are fields 14 to 17
+            let fields: Vec<&str> =
+                text.rsplit(')').next().unwrap_or_default().split_whitespace().collect();
+            if fields.get(2) == Some(&group.as_str()) {
+                ticks += fields
+                    .iter()
+                    .skip(11)
+                    .take(4)
+                    .filter_map(|field| field.parse::<u64>().ok())
+                    .sum::<u64>();
+            }
+        }
+        Duration::from_millis(ticks * 10)
     }
 
     /// Tells whether its kernel has ended.

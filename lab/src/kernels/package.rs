@@ -16,7 +16,7 @@ const FORM: [&str; 6] = [
     "pcs cluster enable --all",
     "pcs property set stonith-enabled=false",
     "pcs resource create ClusterIP ocf:heartbeat:IPaddr2 ip=172.25.0.100 op monitor interval=30s",
-    "pcs status",
+    "pcs status wait && pcs status",
 ];
 
 /// The unit of `systemd:web`. It notes whether the address is still there when it is stopped.
@@ -31,26 +31,28 @@ systemctl daemon-reload";
 /// Succeeds where the group runs.
 const RUNS: &str = "systemctl is-active web && ip address show eth0 | grep -q 172.25.0.100";
 
-/// The same program in a package with a higher version.
+/// Gives the second package a higher version than the first.
 const REPACK: &str = "\
 set -e
-rm -rf /root/next && dpkg-deb -R /lab/systole.deb /root/next
+rm -rf /root/next && dpkg-deb -R /lab/next.deb /root/next
 sed -i 's/^Version: .*/&+next/' /root/next/DEBIAN/control
-dpkg-deb -Zgzip -z1 --root-owner-group --build /root/next /root/next.deb";
+dpkg-deb -Znone --root-owner-group --build /root/next /root/next.deb";
 
 /// What must stay the same while the daemons are replaced.
 const PROCESS: &str = "systemctl show -P MainPID web; systemctl show -P ActiveEnterTimestamp web";
 
-/// Boots two hosts and goes through the life of the package on them.
+/// Boots two hosts and goes through the life of the package on them; `next` is what they upgrade to.
 ///
 /// # Errors
 /// What went otherwise.
-pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
+pub fn tell(system: &Path, package: &Path, next: &Path) -> Result<(), LabError> {
     out("booting two hosts and installing the package");
     let mut hosts = boot_all(2, system, &crate::enter::directory())?;
     for host in &mut hosts {
-        let copied = fs::copy(package, host.shared().join("systole.deb"));
-        copied.map_err(io_error("give the package to a host"))?;
+        for (file, name) in [(package, "systole.deb"), (next, "next.deb")] {
+            fs::copy(file, host.shared().join(name))
+                .map_err(io_error("give a package to a host"))?;
+        }
         must(host, "apt-get install -y /lab/systole.deb")?;
         must(host, &format!("printf '{PASSWORD}\\n{PASSWORD}\\n' | passwd hacluster"))?;
         must(host, WEB)?;
@@ -154,4 +156,15 @@ fn remove(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     )?;
     out(&format!("what a purge leaves:\n{}", left.trim()));
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_commands_are_those_of_the_manual() {
+        let manual = include_str!("../../../docs/install.md");
+        let lines = manual.lines().map(|line| line.split(" #").next().unwrap_or(line).trim());
+        let after = lines.skip_while(|line| !line.starts_with("pcs host auth")).skip(1);
+        assert_eq!(after.take_while(|line| !line.is_empty()).collect::<Vec<_>>(), super::FORM);
+    }
 }

@@ -8,7 +8,7 @@ use super::{KernelHost, PATIENCE, authenticate, boot_all, must, traced, until};
 use crate::face::{out, pause};
 use crate::hosts::LabError;
 
-/// A service of the group `S`, whose last member is the address 172.25.0.100.
+/// A service of the group `S`, which has the address 172.25.0.100.
 struct Service {
     name: &'static str,
     /// Typed on each host of the cluster after each boot.
@@ -20,7 +20,33 @@ struct Service {
     harm: &'static str,
 }
 
-const SERVICES: [Service; 3] = [
+const ADDRESS: &str = "pcs resource create address ocf:heartbeat:IPaddr2 ip=172.25.0.100 --group S";
+
+/// keepalived as most tutorials have it: its script starts haproxy again, and gives the address away when that fails.
+const OLD_PAIR: &str = "\
+mkdir -p /root/old && cd /root/old
+echo 'pidof haproxy || { systemctl start haproxy; sleep 3; pidof haproxy || systemctl stop keepalived; }' > check.sh
+for priority in 100 90; do cat > $priority.conf <<END
+vrrp_script check {
+    script \"/root/old/check.sh\"
+    interval 10
+}
+vrrp_instance S {
+    interface eth0
+    virtual_router_id 60
+    priority $priority
+    nopreempt
+    virtual_ipaddress {
+        172.25.0.100/24
+    }
+    track_script {
+        check
+    }
+}
+END
+done";
+
+const SERVICES: [Service; 4] = [
     Service {
         name: "nfsserver, exportfs",
         // the hosts' own file system is an overlay, which cannot be exported
@@ -30,23 +56,45 @@ const SERVICES: [Service; 3] = [
             "pcs resource create server ocf:heartbeat:nfsserver nfsv4_only=true op monitor interval=10s --group S",
             "pcs resource create files ocf:heartbeat:exportfs clientspec=172.25.0.0/24 directory=/srv/files fsid=0 \
              options=rw op monitor interval=10s --group S",
+            ADDRESS,
         ],
         uses: "umount -fl /mnt 2>/dev/null; timeout 30 mount -t nfs4 -o soft,timeo=20 172.25.0.100:/ /mnt && \
                grep -q served /mnt/text",
         harm: "exportfs -u 172.25.0.0/24:/srv/files",
     },
     Service {
+        name: "iSCSITarget, iSCSILogicalUnit",
+        prepare: "truncate -s 16M /srv/blocks",
+        // the limits that the agents propose, ten seconds, are too short here
+        create: &[
+            "pcs resource create daemon systemd:tgt --group S",
+            "pcs resource create target ocf:heartbeat:iSCSITarget implementation=tgt tid=1 allowed_initiators=ALL \
+             iqn=iqn.2020-01.test.lab:blocks --no-default-ops op monitor interval=10s timeout=300s --group S",
+            "pcs resource create blocks ocf:heartbeat:iSCSILogicalUnit implementation=tgt lun=1 path=/srv/blocks \
+             target_iqn=iqn.2020-01.test.lab:blocks --no-default-ops op monitor interval=10s timeout=300s --group S",
+            ADDRESS,
+        ],
+        uses: "timeout 10 iscsi-readcapacity16 -s iscsi://172.25.0.100/iqn.2020-01.test.lab:blocks/1 | grep -q 16777216",
+        harm: "tgtadm --lld iscsi --mode target --op delete --force --tid 1",
+    },
+    Service {
         name: "systemd:haproxy",
         prepare: "printf '%s\\n' 'defaults' ' mode http' ' timeout client 5s' 'frontend web' ' bind *:80' ' monitor-uri /alive' \
                   > /etc/haproxy/haproxy.cfg",
-        create: &["pcs resource create proxy systemd:haproxy op monitor interval=10s --group S"],
+        create: &[
+            OLD_PAIR,
+            "cd /root/old && pcs import --apply ser1=100.conf ser2=90.conf check.sh",
+        ],
         uses: "curl -fso /dev/null --max-time 5 http://172.25.0.100/alive",
         harm: "systemctl kill --signal=KILL haproxy",
     },
     Service {
         name: "systemd:apache2",
         prepare: "true",
-        create: &["pcs resource create apache systemd:apache2 op monitor interval=10s --group S"],
+        create: &[
+            "pcs resource create apache systemd:apache2 op monitor interval=10s --group S",
+            ADDRESS,
+        ],
         uses: "curl -fso /dev/null --max-time 5 http://172.25.0.100/",
         harm: "systemctl kill --signal=KILL apache2",
     },
@@ -56,11 +104,16 @@ const SERVICES: [Service; 3] = [
 const DEFAULTS: [&str; 2] =
     ["pcs property set stonith-enabled=false", "pcs resource op defaults update timeout=300s"];
 
-/// Boots two hosts and a client, and tries one service after the other.
+/// Boots two hosts and a client, and tries the services whose names contain a word, one after the other.
 ///
 /// # Errors
 /// What went otherwise.
-pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
+pub fn tell(system: &Path, package: &Path, word: &str) -> Result<(), LabError> {
+    let chosen: Vec<&Service> = SERVICES.iter().filter(|one| one.name.contains(word)).collect();
+    if chosen.is_empty() {
+        let names = SERVICES.map(|service| service.name).join("; ");
+        return Err(LabError::Journal(format!("`{word}` is not tried; these are: {names}")));
+    }
     out("booting two hosts and a client");
     let mut hosts = boot_all(3, system, &crate::enter::directory())?;
     let mut client = hosts.pop().ok_or_else(|| LabError::Journal("no client".to_owned()))?;
@@ -80,7 +133,7 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     }
     out("| agent | back after a failed monitor | back after the loss of its host |");
     out("|---|---|---|");
-    for service in &SERVICES {
+    for service in &chosen {
         let (recovery, failover) = try_one(&mut hosts, &mut client, service)?;
         out(&format!(
             "| {} | {:.1} s | {:.1} s |",
@@ -89,7 +142,7 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
             failover.as_secs_f64()
         ));
     }
-    out(&format!("{} services, 0 failed", SERVICES.len()));
+    out(&format!("{} services, 0 failed", chosen.len()));
     Ok(())
 }
 
@@ -105,10 +158,6 @@ fn try_one(
     for line in service.create {
         must(&mut hosts[0], line)?;
     }
-    must(
-        &mut hosts[0],
-        "pcs resource create address ocf:heartbeat:IPaddr2 ip=172.25.0.100 --group S",
-    )?;
     until(&mut hosts[0], "pcs status wait")?;
     used(hosts, client, service)?;
 

@@ -8,8 +8,8 @@ use crate::face::out;
 use crate::hosts::LabError;
 use crate::power::PowerSwitch;
 
-/// How often the database moves.
-const FAILOVERS: u32 = 20;
+/// How often the database moves unless told.
+pub const FAILOVERS: u32 = 20;
 
 /// Makes a host ready. Volumes are looked for on the replicated disk only.
 const PREPARE: &str = r#"
@@ -116,7 +116,7 @@ comm -23 /root/wanted /root/found | wc -l"#;
 ///
 /// # Errors
 /// What went otherwise.
-pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
+pub fn tell(system: &Path, package: &Path, failovers: u32) -> Result<(), LabError> {
     let lab = crate::enter::directory();
     let _switch = PowerSwitch::install(&lab, |_| ())?;
     out("booting two hosts and a client");
@@ -146,7 +146,7 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     must(&mut client, WRITE)?;
     out("a client writes to the database; its host loses the power again and again");
     let mut longest = Duration::ZERO;
-    for number in 1..=FAILOVERS {
+    for number in 1..=failovers {
         let outage = fail_over(&mut hosts, &mut client)?;
         out(&format!("  {number}: the next row was written after {:.1} s", outage.as_secs_f64()));
         longest = longest.max(outage);
@@ -155,7 +155,7 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     let mut numbers = compared.split_whitespace();
     let (rows, lost) = (numbers.next().unwrap_or("?"), numbers.next().unwrap_or("?"));
     let line = format!(
-        "{FAILOVERS} failovers, {rows} rows acknowledged, {lost} lost; the longest outage took {:.1} s",
+        "{failovers} failovers, {rows} rows acknowledged, {lost} lost; the longest outage took {:.1} s",
         longest.as_secs_f64()
     );
     out(&line);
