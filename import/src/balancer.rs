@@ -244,7 +244,9 @@ impl VirtualServer {
             plan.say(Kind::Differs, &self.place, text);
         };
         for server in &mut self.servers {
-            if server.port.take_if(|own| *own != port).is_some() {
+            if let Some(own) = server.port.take_if(|own| *own != port) {
+                // it was checked there all the same
+                server.check.port.get_or_insert(own);
                 differs(&server.ip);
             }
         }

@@ -240,7 +240,8 @@ impl HaCf {
                     values.get(at + 1).copied()
                 };
                 self.multiplier = of("-m").and_then(|text| text.parse().ok());
-                self.dampen_ms = of("-d").and_then(|text| milliseconds(text, 1_000.0));
+                self.dampen_ms =
+                    of("-d").and_then(|text| milliseconds(text, 1_000.0)).or(self.dampen_ms);
             }
             "dopd" => plan.say(Kind::Left, place, "dopd: DRBD's own fence handlers do that"),
             name => {

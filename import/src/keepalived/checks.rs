@@ -174,7 +174,7 @@ impl<'a> Checks<'a> {
                         .in_group(group),
                 );
                 let text = format!(
-                    "'{}' started {service} again and ended keepalived when that failed: the cluster does both now: systemctl disable --now {service}",
+                    "'{}' kept {service} running: the cluster does that now, and moves the address when it cannot: systemctl disable --now {service}",
                     script.name
                 );
                 plan.say(Kind::Differs, &script.place, text);

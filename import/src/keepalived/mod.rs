@@ -145,7 +145,10 @@ impl Config {
 
     /// Adds a virtual server; the file of the other node has the same.
     fn server(&mut self, server: VirtualServer, plan: &mut Plan) {
-        let Some(known) = self.servers.iter().find(|known| known.address == server.address) else {
+        let is_same = |known: &&VirtualServer| {
+            known.address == server.address && known.get("protocol") == server.get("protocol")
+        };
+        let Some(known) = self.servers.iter().find(is_same) else {
             self.servers.push(server);
             return;
         };

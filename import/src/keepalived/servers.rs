@@ -12,6 +12,9 @@ use crate::service::{self, duration, endpoint, is_ip, milliseconds};
 /// A `/24` has no more addresses.
 const RANGE_MAX: u32 = 256;
 
+/// The time between two checks where `delay_loop` says nothing.
+const INTERVAL: &str = "60s";
+
 /// Options that servers and checks below take over, unless they have their own.
 #[derive(Clone, Debug, Default)]
 struct Timers {
@@ -71,7 +74,7 @@ pub(super) fn read(block: &Entry, groups: &[&Entry], plan: &mut Plan) -> Vec<Vir
     if server.get("forward").is_none() {
         server.set("forward", "nat");
     }
-    server.set("interval", timers.interval.unwrap_or_else(|| "60s".to_owned()));
+    server.set("interval", timers.interval.unwrap_or_else(|| INTERVAL.to_owned()));
     addresses
         .into_iter()
         .map(|(ip, port)| {
@@ -185,6 +188,7 @@ fn option(server: &mut VirtualServer, entry: &Entry, plan: &mut Plan) {
             let name = if entry.key == "quorum" { "quorum" } else { "hysteresis" };
             server.set(name, value);
         }
+        "quorum" => plan.say(Kind::Differs, place, "quorum 0: at least one server must work"),
         "quorum_up" => server.set("quorum_up", entry.text()),
         "quorum_down" => server.set("quorum_down", entry.text()),
         "alpha" => server.set("alpha", "yes"),
@@ -218,6 +222,7 @@ fn real_server(
     let mut timers = timers.clone();
     let entries = meant(block, plan);
     let mut checks = Vec::new();
+    let mut site = server.get("virtualhost").map(str::to_owned);
     for entry in &entries {
         if timers.take(entry, plan) {
             continue;
@@ -231,7 +236,7 @@ fn real_server(
             "uthreshold" => real.max = Some(entry.value().to_owned()),
             "inhibit_on_failure" => server.set("inhibit", "yes"),
             "alpha" => server.set("alpha", "yes"),
-            "virtualhost" => server.set("virtualhost", entry.value()),
+            "virtualhost" => site = Some(entry.value().to_owned()),
             key if key.ends_with("_CHECK") || key.ends_with("_GET") => checks.push(entry),
             key if key.starts_with("notify") => notify(key, &entry.place, plan),
             "smtp_alert" => {}
@@ -247,6 +252,10 @@ fn real_server(
         Some(entry) => check(entry, &timers, plan),
         None => Check::new("none"),
     };
+    let has_site = real.check.options.iter().any(|(name, _)| *name == "virtualhost");
+    if real.check.what.starts_with("http") && !has_site {
+        real.check.options.extend(site.map(|site| ("virtualhost", site)));
+    }
     server.servers.push(real);
 }
 
@@ -331,6 +340,7 @@ fn check(block: &Entry, timers: &Timers, plan: &mut Plan) -> Check {
         _ => ("1", "1s"),
     };
     let or = |given: Option<String>, default: &str| given.unwrap_or_else(|| default.to_owned());
+    check.options.push(("interval", or(timers.interval, INTERVAL)));
     check.options.push(("timeout", or(timers.timeout, "5s")));
     check.options.push(("retries", or(timers.retries, retries)));
     check.options.push(("delay", or(timers.delay, delay)));

@@ -103,6 +103,7 @@ impl Checks<'_> {
         let request = request.or_else(|| options.get("request"));
         let receive = receive.or_else(|| options.get("receive"));
         let service = self.service();
+        let plain = if self.is_udp { "udp" } else { "tcp" };
         match service {
             "http" | "https" => {
                 let request = request.unwrap_or("/");
@@ -135,14 +136,13 @@ impl Checks<'_> {
                 Check::new(format!("dns:{}", request.unwrap_or(".")))
             }
             "smtp" | "submission" => Check::new("smtp"),
-            _ if self.is_udp => Check::new("udp"),
-            "none" => Check::new("tcp"),
+            "none" => Check::new(plain),
             _ => {
                 let text = format!(
                     "{service}: a connection is checked, not the answer; for that use check=command:LINE"
                 );
                 plan.say(Kind::Differs, place, text);
-                Check::new("tcp")
+                Check::new(plain)
             }
         }
     }

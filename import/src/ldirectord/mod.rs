@@ -84,7 +84,7 @@ fn virtual_server(section: &Section, global: &Options, plan: &mut Plan) -> Optio
     if let Some(protocol) = protocol.as_ref().filter(|protocol| *protocol != "tcp") {
         server.set("protocol", protocol);
     }
-    if let Some(seconds) = section.options.get("persistent") {
+    if let Some(seconds) = section.options.get("persistent").filter(|seconds| *seconds != "0") {
         server.set("persistence", seconds);
     }
     if let Some(mask) = section.options.get("netmask") {
@@ -99,7 +99,16 @@ fn virtual_server(section: &Section, global: &Options, plan: &mut Plan) -> Optio
     if let Some(fallback) = of("fallback").or_else(|| of("fallback6")) {
         let host = fallback.split_whitespace().next().unwrap_or_default();
         let (ip, own) = servers::host_and_port(host);
-        server.set("sorry", endpoint(&ip, own.as_deref().unwrap_or(port)));
+        match own.as_deref().or(server.ip().map(|_| &port[..])) {
+            Some(port) => server.set("sorry", endpoint(&ip, port)),
+            None => {
+                let text = format!(
+                    "fallback {ip}: a firewall mark has no port to send its clients to: add sorry={}",
+                    endpoint(&ip, "PORT")
+                );
+                plan.say(Kind::Todo, &section.place, text);
+            }
+        }
     }
     if let Some(command) = of("fallbackcommand") {
         let protocol = protocol.as_deref().unwrap_or("tcp");

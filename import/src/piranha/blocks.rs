@@ -196,6 +196,11 @@ fn value(open: &mut [Block], text: &str, place: &Place, plan: &mut Plan) {
         "start_cmd" | "stop_cmd" | "send_program" | "active_cmd" | "inactive_cmd" => usize::MAX,
         _ => 1,
     };
+    if count == usize::MAX {
+        // to the shell that runs the command, a comment would hide what comes after it
+        let comment = values.iter().position(|word| word.starts_with('#'));
+        values.truncate(comment.unwrap_or(count));
+    }
     if values.len() > count {
         let text = format!("what stands behind the value of '{key}' is taken for a remark");
         plan.say(Kind::Corrected, place, text);

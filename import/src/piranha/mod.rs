@@ -26,9 +26,9 @@ const LEFT: [(&str, &str); 15] = [
     ("reservation_conflict_action", "has no counterpart"),
     ("sync", "the cluster copies the configuration by itself"),
     ("ipvsadm", "the director needs no program"),
-    ("tcp_timeout", "set it with sysctl on both nodes"),
-    ("tcpfin_timeout", "set it with sysctl on both nodes"),
-    ("udp_timeout", "set it with sysctl on both nodes"),
+    ("tcp_timeout", "set it with 'ipvsadm --set' on both nodes"),
+    ("tcpfin_timeout", "set it with 'ipvsadm --set' on both nodes"),
+    ("udp_timeout", "set it with 'ipvsadm --set' on both nodes"),
 ];
 
 /// Imports each lvs.cf.
@@ -45,6 +45,13 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
                 );
                 plan.say(Kind::Todo, place, text);
             }
+        }
+        if config.get("heartbeat") == Some("0") {
+            plan.say(
+                Kind::Differs,
+                &config.place,
+                "heartbeat = 0: the nodes always watch each other",
+            );
         }
         let primary = form_cluster(&config, names, plan);
         plan.has_no_fencing(&file.place(0));
@@ -233,14 +240,20 @@ fn port(block: &Block, usual: &str, plan: &mut Plan) -> String {
 
 fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
     let expect = block.get("expect").filter(|text| *text != "*");
-    if let Some(program) = block.get("send_program") {
+    if block.is_on("use_regex") && expect.is_some() {
+        plan.say(Kind::Differs, &block.place, "use_regex: 'expect' is read as plain text");
+    }
+    if block.get("send_program").is_some() {
+        let program = block.all("send_program").join(" ");
         let Some(expected) = expect else { return Check::new(format!("command:{program}")) };
         // the output had to be just this
         let quoted = expected.replace('\'', "'\"'\"'");
         return Check::new(format!("command:test \"$({program})\" = '{quoted}'"));
     }
     let send = block.get("send").unwrap_or_default();
+    let is_udp = block.get("protocol") == Some("udp");
     let request = match send.split_once(' ') {
+        _ if is_udp => None,
         Some(("GET" | "HEAD", rest)) => rest.split([' ', '\\']).next(),
         _ if send.is_empty() && expect.is_none() && port == "80" => Some("/"),
         _ => None,
@@ -250,7 +263,7 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
             let text = "a connection is checked, not the answer; for that use check=command:LINE";
             plan.say(Kind::Differs, &block.place, text);
         }
-        return Check::new("tcp");
+        return Check::new(if is_udp { "udp" } else { "tcp" });
     };
     let mut check = Check::new(format!("http:{path}"));
     match expect {
@@ -289,6 +302,11 @@ fn failover(block: &Block, group: &str, plan: &mut Plan) {
         return;
     };
     service::create(name, group, &block.place, plan);
+    let stop = block.all("stop_cmd").join(" ");
+    if !stop.is_empty() && stop != command.replace("start", "stop") {
+        let text = format!("'{}': systemd stops it; stop_cmd is not run", block.name);
+        plan.say(Kind::Differs, &block.place, text);
+    }
     if ["send", "expect", "send_program"].iter().any(|key| block.get(key).is_some()) {
         let text =
             format!("'{}': systemd tells whether it runs, its answers are not checked", block.name);
