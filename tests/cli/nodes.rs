@@ -34,6 +34,20 @@ fn a_file_without_a_running_cluster_has_a_status_too() {
 }
 
 #[test]
+fn the_status_of_a_file_says_what_a_cluster_could_not_do_with_it() {
+    let home = Home::new();
+    assert!(!home.pcs("status").contains("Configuration invalid"));
+    home.pcs("property set stonith-enabled=true --force");
+    let said = home.pcs("status");
+    for line in [
+        "\nerror: Resource start-up disabled since no STONITH resources have been defined\n",
+        "\nConfiguration invalid (with errors)\n",
+    ] {
+        assert!(said.contains(line), "{said}");
+    }
+}
+
+#[test]
 fn a_node_gets_another_name_wherever_it_is_named() {
     let home = Home::new();
     home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1"]);

@@ -46,13 +46,20 @@ fn a_command_raises_the_schema_when_it_needs_a_newer_one() {
         ),
         ("pacemaker-3.1", "resource bundle create D container podman image=i"),
         ("pacemaker-3.1", "constraint location A rule a~gt~integer~5"),
+        ("pacemaker-3.3", "resource op add A monitor interval=7s on-fail=demote --force"),
+        ("pacemaker-3.3", "resource update A op monitor interval=10s on-fail=demote"),
     ] {
         let home = home(schema);
-        // colocations say it in the words of another command
-        let told = if command.contains("influence") { CLUSTER_UPGRADED } else { UPGRADED };
+        // colocations and changes of operations say it in other words
+        let is_other = ["influence", "op add", "update"].iter().any(|word| command.contains(word));
+        let told = if is_other { CLUSTER_UPGRADED } else { UPGRADED };
         assert_eq!(home.pcs(command), told, "{command}");
         assert!(home.document().contains("validate-with=\"pacemaker-3.9\""), "{command}");
     }
+    let old = home("pacemaker-3.3");
+    let said = old.pcs("resource defaults set create meta a=b rule resource~ocf:test:Address");
+    assert!(said.contains(UPGRADED), "{said}");
+    assert!(old.document().contains("validate-with=\"pacemaker-3.9\""), "{}", old.document());
     let home = home("pacemaker-3.4");
     home.quietly(&["resource create C ocf:test:Address ip=10.0.0.3 op monitor on-fail=demote"]);
     assert!(home.document().contains("validate-with=\"pacemaker-3.4\""), "{}", home.document());

@@ -16,7 +16,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_killed_executor_neither_repeats_nor_loses_a_start_in_flight", || {
         World::tell_formed(3, 1, killed_executor)
     }),
-    ("an_engine_that_hangs_or_dies_stops_nothing_and_the_next_good_change_heals", || {
+    ("a_scheduler_that_hangs_or_dies_stops_nothing_and_the_next_good_change_heals", || {
         World::tell_formed(3, 1, broken_scheduler)
     }),
 ];
@@ -44,6 +44,8 @@ fn one_for_each(world: &World) -> Told {
 
 fn killed_daemon(world: &mut World) -> Told {
     one_for_each(world)?;
+    // monitoring checks look for the daemons by these names
+    world.does(0, "pgrep -x corosync && pgrep -x pacemakerd")?;
     let before = world.journal.entries()?;
     for number in 0..world.count() {
         let old = daemon(world, number)?;

@@ -6,6 +6,9 @@ use crate::world::{Told, World, want};
 pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_full_log_ends_no_daemon_and_nothing_runs_twice", || World::tell_formed(2, 1, full_log)),
     ("the_newest_configuration_of_pacemaker_is_taken_over", || World::tell(2, 1, taken_over)),
+    ("the_settings_of_a_host_take_effect_when_its_daemons_start", || {
+        World::tell_formed(2, 1, settings)
+    }),
 ];
 
 fn full_log(world: &mut World) -> Told {
@@ -80,4 +83,20 @@ fn taken_over(world: &mut World) -> Told {
     )?;
     world.says(0, "cat /var/lib/pacemaker/cib/cib-edited-*.xml", &["edited"])?;
     world.started(0, "newer").map(drop)
+}
+
+fn settings(world: &mut World) -> Told {
+    world.does(1, "pcs cluster stop")?;
+    let text = "PCMK_node_start_state=standby\nSYSTOLE_LOG=info,lrmd=debug\n";
+    world.host(1).write_file("/etc/default/pacemaker", text)?;
+    world.does(
+        1,
+        "sed -i 's|logfile: /.*|logfile: /var/log/ring.log|' /etc/corosync/corosync.conf",
+    )?;
+    world.does(1, "pcs cluster start --wait")?;
+    world.until_says(0, "pcs node attribute ser2", &["standby=on"])?;
+    world.until_says(1, "cat /var/log/ring.log", &["a new view"])?;
+    world.does(0, "pcs resource create web ocf:systole:check command=true")?;
+    world.wait("details of the executor", || Ok(world.log(1).contains("DEBUG lrmd")))?;
+    want(!world.log(0).contains("DEBUG"), || "the other host logs details, too".to_owned())
 }
