@@ -155,7 +155,7 @@ pub fn last(directory: &Path, count: usize) -> io::Result<Vec<Told>> {
     Ok(found)
 }
 
-/// Reads all events that contain one of some words, the oldest first. Each is there once.
+/// Reads all events that contain one of some words, and not only the beginning of a longer one, the oldest first. Each is there once.
 ///
 /// # Errors
 /// A file could not be read.
@@ -199,14 +199,21 @@ fn add_with(
             0 => filled,
             _ => memchr::memrchr(b'\n', &piece[..filled]).map_or(0, |end| end + 1),
         };
-        let mut rest = &piece[..whole];
-        while let Some(at) = word.find(rest) {
+        let (mut rest, mut from) = (&piece[..whole], 0);
+        while let Some(at) = rest.get(from..).and_then(|further| word.find(further)) {
+            let goes_on = |letter: &u8| letter.is_ascii_alphanumeric() || b"-_".contains(letter);
+            let at = from + at;
+            if rest.get(at + word.needle().len()).is_some_and(goes_on) {
+                // `web1` is not in `web10`
+                from = at + 1;
+                continue;
+            }
             let start = memchr::memrchr(b'\n', &rest[..at]).map_or(0, |end| end + 1);
             let end = memchr::memchr(b'\n', &rest[at..]).map_or(rest.len(), |length| at + length);
             let place = before + whole - rest.len() + start;
             let event = Event::read(&String::from_utf8_lossy(&rest[start..end]));
             events.extend(event.map(|event| (place, event)));
-            rest = &rest[end..];
+            (rest, from) = (&rest[end..], 0);
         }
         if more == 0 {
             return Ok(());
@@ -319,7 +326,7 @@ mod tests {
         expected.retain(|event| event.line.contains("web"));
         assert_eq!(expected.len(), 400 / 3);
         assert_eq!(read_with(directory.path(), &["web"]).unwrap(), expected);
-        assert_eq!(read_with(directory.path(), &["db"]).unwrap(), []);
+        assert_eq!(read_with(directory.path(), &["db", "we"]).unwrap(), []);
         assert_eq!(read_with(&directory.path().join("none"), &["web"]).unwrap(), []);
         let all = read(directory.path(), usize::MAX).unwrap();
         assert_eq!(read_with(directory.path(), &["web", "y", "start"]).unwrap(), all);

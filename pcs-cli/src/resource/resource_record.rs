@@ -46,14 +46,16 @@ impl Record {
         let names = inside.iter().map(|one| one.resource.split(':').next().unwrap_or_default());
         let ids: BTreeSet<&str> = names.chain([id]).collect();
         let ids: Vec<&str> = ids.into_iter().collect();
-        // only root may read them; the explanation is good without
         let directory = hosts::paths().events_dir();
-        let events = match ids.len() {
-            0..=SEARCHED_MAX => event_files::read_with(&directory, &ids),
-            _ => event_files::read(&directory, usize::MAX),
-        };
-        let events = events.unwrap_or_default();
-        let recurring = recurring(id, &nodes, &info.local_node);
+        let (events, recurring) = std::thread::scope(|scope| {
+            let events = scope.spawn(|| match ids.len() {
+                0..=SEARCHED_MAX => event_files::read_with(&directory, &ids),
+                _ => event_files::read(&directory, usize::MAX),
+            });
+            let recurring = recurring(id, &nodes, &info.local_node);
+            // only root may read them; the explanation is good without
+            (events.join().ok().and_then(Result::ok).unwrap_or_default(), recurring)
+        });
         Ok(Self { ids: ids.into_iter().map(str::to_owned).collect(), info, events, recurring })
     }
 

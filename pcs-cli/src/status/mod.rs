@@ -291,6 +291,10 @@ fn full_once(context: &mut Context) -> Cli {
     if let Some(state) = state {
         daemons(context, state.join().ok().flatten());
     }
+    if !context.has("--watch") {
+        // the process ends now: to take 1,000 resources apart would be a twentieth of its work
+        std::mem::forget(sight);
+    }
     Ok(())
 }
 

@@ -6,7 +6,7 @@ use cib::{Element, resources};
 
 use super::histories::Histories;
 use super::quiet_history::{Tells, states};
-use super::{Memory, is_plain, refers};
+use super::{Memory, refers};
 use crate::basics::entry::base_name;
 use crate::read::configuration::unfencing_provided;
 use crate::report::explain::Explained;
@@ -19,6 +19,8 @@ struct Links<'a> {
     place: BTreeMap<&'a str, usize>,
     /// What a template or tag stands for.
     collections: BTreeMap<&'a str, Vec<&'a str>>,
+    /// For each constraint, where the resource is that it names, if it names only one.
+    alone: Vec<Option<usize>>,
     /// What one constraint names, where that is more than one.
     together: Vec<BTreeSet<usize>>,
     /// Which of those a resource is in.
@@ -28,11 +30,10 @@ struct Links<'a> {
 /// Leaves out the resources that have nothing to do with this one; none where it may depend on all, or is not
 /// configured. What is left explains it as the whole document does, as long as [`is_enough`] holds.
 pub fn about_resource(document: &Element, id: &str, memory: &mut Memory) -> Option<Element> {
-    let histories = &mut memory.histories;
-    histories.read(document);
-    if !is_plain(document, histories) || counts_capacity(document) || unfencing_provided(document) {
+    if !memory.read(document) || counts_capacity(document) || unfencing_provided(document) {
         return None;
     }
+    let histories = &memory.histories;
     let links = Links::of(document)?;
     let related = links.related(id)?;
     let mut kept = related;
@@ -47,13 +48,24 @@ pub fn about_resource(document: &Element, id: &str, memory: &mut Memory) -> Opti
         is_kept || !resources::is_resource(one)
     });
     if let Some(constraints) = configuration.child_mut("constraints") {
-        constraints.retain_children(|constraint| named(constraint).all(is_kept));
+        let mut alone = links.alone.iter();
+        constraints.retain_children(|constraint| match alone.next().copied().flatten() {
+            Some(place) => kept.contains(&place),
+            None => named(constraint).all(is_kept),
+        });
     }
     if refers(configuration) {
         return None;
     }
+    let ids = links.place.iter().filter(|(_, place)| kept.contains(place));
+    let ids: BTreeSet<&str> = ids.map(|(id, _)| *id).collect();
     histories.put_into(&mut excerpt, |_, history| {
-        history.id().is_none_or(|id| is_kept(base_name(id))).then(|| history.whole())
+        // that a resource does not run matters only for the few that are kept
+        let matters = |id: &str| match history.tells {
+            Tells::Idle => ids.contains(id),
+            Tells::Runs(_) | Tells::More => is_kept(id),
+        };
+        history.id().is_none_or(|id| matters(base_name(id))).then(|| history.whole())
     });
     Some(excerpt)
 }
@@ -108,9 +120,11 @@ fn is_device(resource: &Element) -> bool {
 
 /// Returns all ids of resources, templates and tags that a constraint names.
 fn named(constraint: &Element) -> impl Iterator<Item = &str> {
-    let sides = ["rsc", "with-rsc", "first", "then"].into_iter();
+    // one pass over the attributes: there may be thousands of constraints
+    let is_side = |name: &str| matches!(name, "rsc" | "with-rsc" | "first" | "then");
+    let sides = constraint.attributes().filter(move |(name, _)| is_side(name)).map(|(_, id)| id);
     let sets = constraint.children_named("resource_set").flat_map(Element::children);
-    sides.filter_map(move |side| constraint.get(side)).chain(sets.filter_map(Element::id))
+    sides.chain(sets.filter_map(Element::id))
 }
 
 impl<'a> Links<'a> {
@@ -133,8 +147,8 @@ impl<'a> Links<'a> {
             let members = collections.entry(tag.id().unwrap_or_default()).or_default();
             members.extend(tag.children().filter_map(Element::id));
         }
-        let (together, of) = (Vec::new(), BTreeMap::new());
-        let mut links = Self { outermost, place, collections, together, of };
+        let (alone, together, of) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let mut links = Self { outermost, place, collections, alone, together, of };
         for constraint in configuration.child("constraints").into_iter().flat_map(Element::children)
         {
             links.add(constraint);
@@ -145,7 +159,8 @@ impl<'a> Links<'a> {
     fn add(&mut self, constraint: &Element) {
         let mut names = named(constraint);
         let (first, second) = (names.next(), names.next());
-        let alone = first.filter(|id| second.is_none() && self.place.contains_key(id));
+        let alone = first.filter(|_| second.is_none()).and_then(|id| self.place.get(id).copied());
+        self.alone.push(alone);
         if alone.is_some() {
             // most constraints are about the nodes of one resource
             return;

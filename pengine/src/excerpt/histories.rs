@@ -24,6 +24,8 @@ pub(super) struct Histories {
 #[derive(Debug)]
 pub(super) struct History {
     whole: Arc<Element>,
+    /// A copy: to look it up in thousands of elements takes milliseconds.
+    id: Option<Box<str>>,
     pub(super) tells: Tells,
     /// Whether the resource is the connection to a node.
     pub(super) is_of_remote: bool,
@@ -32,11 +34,16 @@ pub(super) struct History {
 impl History {
     fn read(whole: &Arc<Element>) -> Self {
         let is_of_remote = whole.get("type") == Some("remote");
-        Self { whole: Arc::clone(whole), tells: read(whole), is_of_remote }
+        Self {
+            whole: Arc::clone(whole),
+            id: whole.id().map(Into::into),
+            tells: read(whole),
+            is_of_remote,
+        }
     }
 
     pub(super) fn id(&self) -> Option<&str> {
-        self.whole.id()
+        self.id.as_deref()
     }
 
     /// Returns the history as it is.

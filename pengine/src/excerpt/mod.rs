@@ -21,16 +21,26 @@ use state_excerpt::Brief;
 pub struct Memory {
     histories: Histories,
     configuration: Option<Brief>,
+    /// The resources section, and whether something in it makes nodes.
+    resources: Option<(Arc<Element>, bool)>,
 }
 
-/// Tells whether anything can be left out: resources that make nodes have consequences for all others, and what an
-/// old schema says means something else today.
-fn is_plain(document: &Element, histories: &Histories) -> bool {
-    let schema = document.get("validate-with").unwrap_or("none");
-    let is_old =
-        ["pacemaker-0", "pacemaker-1", "pacemaker-2"].iter().any(|old| schema.starts_with(old));
-    let Some(resources) = document.at(&["configuration", "resources"]) else { return false };
-    !is_old && !makes_nodes(resources) && !has_made_nodes(document, histories)
+impl Memory {
+    /// Reads what is new in a document, and tells whether anything can be left out of it: resources that make nodes have
+    /// consequences for all others, and what an old schema says means something else today.
+    fn read(&mut self, document: &Element) -> bool {
+        self.histories.read(document);
+        let schema = document.get("validate-with").unwrap_or("none");
+        let is_old =
+            ["pacemaker-0", "pacemaker-1", "pacemaker-2"].iter().any(|old| schema.starts_with(old));
+        let mut sections =
+            document.child("configuration").into_iter().flat_map(Element::shared_children);
+        let Some(resources) = sections.find(|one| one.name() == "resources") else { return false };
+        let known = self.resources.take().filter(|(known, _)| Arc::ptr_eq(known, resources));
+        let known = known.unwrap_or_else(|| (Arc::clone(resources), makes_nodes(resources)));
+        let makes_nodes = self.resources.insert(known).1;
+        !is_old && !makes_nodes && !has_made_nodes(document, &self.histories)
+    }
 }
 
 /// Tells whether there are nodes that resources make, or have made before these were deleted.

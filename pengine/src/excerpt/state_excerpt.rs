@@ -8,7 +8,7 @@ use model::Score;
 
 use super::histories::Histories;
 use super::quiet_history::{Tells, states};
-use super::{Memory, is_plain, refers, replace_child};
+use super::{Memory, refers, replace_child};
 use crate::basics::values;
 
 /// Where a primitive runs on which nothing else is to be said: the position of the node's state.
@@ -49,11 +49,10 @@ impl Brief {
 /// Leaves out what the state of nodes and resources does not depend on; none where nothing can be left out. Of a
 /// primitive that runs well on one node only that is left.
 pub fn for_state(document: &Element, memory: &mut Memory) -> Option<Element> {
-    let Memory { histories, configuration } = memory;
-    histories.read(document);
-    if !is_plain(document, histories) {
+    if !memory.read(document) {
         return None;
     }
+    let Memory { histories, configuration, .. } = memory;
     let running = running(document, histories);
     if running.is_empty() {
         return None;
@@ -85,13 +84,12 @@ fn running<'a>(document: &'a Element, histories: &Histories) -> Running<'a> {
     for (at, ((state, is_here), histories)) in
         states(document).zip(histories.of_states()).enumerate()
     {
-        for history in histories {
+        for history in histories.iter().filter(|history| !matches!(history.tells, Tells::Idle)) {
             let Some(id) = history.id() else { continue };
             let Some(place) = found.get_mut(id) else { continue };
             match history.tells {
-                Tells::Idle => {}
                 Tells::Runs(_) if is_here && place.is_none() => *place = Some(at),
-                Tells::Runs(_) | Tells::More => {
+                Tells::Runs(_) | Tells::More | Tells::Idle => {
                     found.remove(id);
                 }
             }

@@ -288,7 +288,9 @@ pub fn read(input: &Element, now: WallTime, options: &Options) -> Status {
         .filter(|failed| failed.rc == crate::basics::outcome::rc::NOT_INSTALLED)
         .map(|failed| (failed.resource.clone(), failed.node.clone()))
         .collect();
-    for node in cluster.node_order.clone() {
+    let mut with_failures = cluster.node_order.clone();
+    with_failures.retain(|node| crate::read::fail_count::any(cluster, *node));
+    for node in with_failures {
         for top in cluster.top.clone() {
             for part in cluster.family(top) {
                 if cluster[part].is_primitive() {
