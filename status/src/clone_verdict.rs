@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use cib::Element;
 use model::Score;
-use pengine::explain::{Explanation, NodeAccount, Promotion};
+use pengine::explain::{Cause, Explanation, NodeAccount, Promotion};
 
 use crate::effective::effective;
 use crate::explain_text::{against, cause, why_unavailable};
@@ -32,9 +32,14 @@ pub fn lines(asked: &[&Explanation], document: &Element) -> Vec<String> {
     let is_full = limit.is_some_and(|limit| homes.len() >= limit);
     for account in first.nodes.iter().filter(|account| !homes.contains(account.node.as_str())) {
         let node = &account.node;
+        // a greater clone-max does not help against a location constraint
+        let is_banned = account
+            .contributions
+            .iter()
+            .any(|part| part.score.forbids() && matches!(part.cause, Cause::Location { .. }));
         let why = match (why_unavailable(&account.unavailable), limit) {
             (Some(why), _) => format!("it {why}"),
-            (None, Some(limit)) if is_full => format!(
+            (None, Some(limit)) if is_full && !is_banned => format!(
                 "clone-max is {limit} ('pcs resource meta {clone} clone-max={}' allows one more)",
                 limit + 1
             ),
@@ -138,6 +143,8 @@ mod tests {
         assert!(lines[1].contains("has no instance: clone-max is 2"), "{lines:?}");
         assert!(lines[1].contains("pcs resource meta db-clone clone-max=3"), "{lines:?}");
         let ban = r#"<rsc_location id="no" rsc="db-clone" node="n1" score="-INFINITY"/>"#;
+        let both = told(&[("clone-max", "2")], ban);
+        assert!(both[1].ends_with("(location constraint no)"), "{both:?}");
         let lines = told(&[], ban);
         assert_eq!(lines[0], "db-clone is to run on n2, n3");
         assert!(

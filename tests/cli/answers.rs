@@ -73,3 +73,26 @@ fn a_ban_tells_both_commands_that_may_have_left_it() {
         "{text}"
     );
 }
+
+#[test]
+fn of_equal_nodes_the_one_is_named_against_which_the_reason_holds() {
+    let home = Home::new();
+    let state = |id: u8| {
+        format!(
+            r#"<node_state id="{id}" uname="n{id}" in_ccm="true" crmd="online" join="member" expected="member"/>"#
+        )
+    };
+    home.put(&format!(
+        r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1"><configuration>
+        <crm_config><cluster_property_set id="p"><nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set>
+        </crm_config><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/><node id="3" uname="n3"/></nodes><resources>
+        <primitive id="a" class="ocf" provider="test" type="Address"/><primitive id="b" class="ocf" provider="test" type="Address"/>
+        </resources><constraints/></configuration><status>{}{}{}</status></cib>"#,
+        state(1),
+        state(2),
+        state(3)
+    ));
+    // n1 has `a` already
+    let said = home.pcs("resource explain b");
+    assert!(said.contains("n2 and n3 have equal scores; n2 comes first by its name"), "{said}");
+}

@@ -246,8 +246,15 @@ impl Placing {
         }
         if let (Some(chosen), true) = (chosen, self.record.wanted()) {
             let nodes = self.sorted_nodes(rsc, current);
-            let decided = self.decided_by(rsc, chosen, &nodes, current, prefer);
-            self.record.decide(rsc, decided);
+            let score = |node: NodeIx| self.scores.get(rsc, node);
+            let equal = nodes.into_iter().find(|node| {
+                *node != chosen
+                    && score(*node) == score(chosen)
+                    && self.available(*node, None, false)
+            });
+            let decided = equal
+                .map_or(Decided::Score, |other| self.decided_by(chosen, other, current, prefer));
+            self.record.decide(rsc, (decided, equal));
         }
         self.assign_to(rsc, chosen, false, stop_if_fail);
     }
@@ -255,19 +262,11 @@ impl Placing {
     /// What spoke for the chosen node where another one had the same score.
     fn decided_by(
         &self,
-        rsc: ResourceIx,
         chosen: NodeIx,
-        nodes: &[NodeIx],
+        other: NodeIx,
         current: Option<NodeIx>,
         prefer: Option<NodeIx>,
     ) -> Decided {
-        let score = |node: NodeIx| self.scores.get(rsc, node);
-        let equal = |node: &&NodeIx| {
-            **node != chosen
-                && score(**node) == score(chosen)
-                && self.available(**node, None, false)
-        };
-        let Some(&other) = nodes.iter().find(equal) else { return Decided::Score };
         if prefer == Some(chosen) {
             return Decided::Wanted;
         }

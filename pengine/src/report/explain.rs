@@ -346,7 +346,7 @@ impl<'a> Teller<'a> {
 
     fn close(&self) -> Vec<String> {
         let decided = |rsc: &ResourceIx| self.ordered.planned.placed.record.decided(*rsc);
-        let is_close = |rsc: &ResourceIx| decided(rsc).is_some_and(|by| by != Decided::Score);
+        let is_close = |rsc: &ResourceIx| decided(rsc).is_some_and(|(by, _)| by != Decided::Score);
         self.primitives().filter(is_close).map(|rsc| self.cluster()[rsc].id.clone()).collect()
     }
 
@@ -447,13 +447,14 @@ impl<'a> Teller<'a> {
 
     fn winner(&self, rsc: ResourceIx, nodes: &[NodeAccount]) -> Option<Winner> {
         let home = self.ordered.planned.home(rsc)?;
-        let decided = self.ordered.planned.placed.record.decided(rsc)?;
+        let (decided, equal) = self.ordered.planned.placed.record.decided(rsc)?;
         let node = &self.cluster()[home].name;
         let score = nodes.iter().find(|account| account.node == *node)?.score?;
-        let runner_up = nodes
-            .iter()
-            .filter(|account| account.node != *node && account.eligible())
-            .find_map(|account| Some((account.node.clone(), account.score?)));
+        let others = || nodes.iter().filter(|account| account.node != *node && account.eligible());
+        // of several with its score, the reason holds only against the one that came next
+        let equal = equal.map(|equal| &self.cluster()[equal].name);
+        let mut next = others().filter(|account| Some(&account.node) == equal).chain(others());
+        let runner_up = next.find_map(|account| Some((account.node.clone(), account.score?)));
         let margin = runner_up.as_ref().and_then(|(_, other)| {
             let finite = !score.is_infinite() && !other.is_infinite();
             finite.then(|| i64::from(score.value()) - i64::from(other.value()))

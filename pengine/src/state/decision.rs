@@ -87,7 +87,7 @@ pub(crate) struct Record {
     shown: Vec<Shown>,
     /// How many of them are in the scores listing.
     listed: usize,
-    decided: Vec<Option<Decided>>,
+    decided: Vec<Option<(Decided, Option<NodeIx>)>>,
     /// What instances put in for their promotion.
     merits: BTreeMap<ResourceIx, Cell>,
     /// The utilization listing, where that is wanted.
@@ -148,8 +148,8 @@ impl Record {
         &self.shown
     }
 
-    /// Notes what decided about a resource; the last decision counts.
-    pub(crate) fn decide(&mut self, rsc: ResourceIx, decided: Decided) {
+    /// Notes what decided about a resource, and against which node with an equal score; the last decision counts.
+    pub(crate) fn decide(&mut self, rsc: ResourceIx, decided: (Decided, Option<NodeIx>)) {
         if self.decided.len() <= rsc.position() {
             self.decided.resize(rsc.position() + 1, None);
         }
@@ -157,7 +157,7 @@ impl Record {
     }
 
     /// Returns what decided about a resource; none when no node was chosen by scores.
-    pub(crate) fn decided(&self, rsc: ResourceIx) -> Option<Decided> {
+    pub(crate) fn decided(&self, rsc: ResourceIx) -> Option<(Decided, Option<NodeIx>)> {
         self.decided.get(rsc.position()).copied().flatten()
     }
 }
