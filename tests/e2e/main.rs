@@ -11,6 +11,7 @@
 mod absent_steps;
 mod alerts;
 mod answers;
+mod answers_page;
 mod bad_input;
 mod balancer;
 mod clients;
@@ -77,6 +78,7 @@ fn stories() -> Vec<Story> {
         quorum::STORIES,
         alerts::STORIES,
         answers::STORIES,
+        answers_page::STORIES,
         history::STORIES,
         own_agents::STORIES,
         balancer::STORIES,

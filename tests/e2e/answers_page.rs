@@ -1,0 +1,90 @@
+//! docs/answers.md is true: its cluster is made, and each command behind the prompt `ser3#` prints what the page shows.
+//!
+//! Times and other numbers may differ, and `…` stands for what the page leaves out: the rest of a line, a part of it, or
+//! whole lines.
+
+use regex::Regex;
+
+use crate::world::{Told, World, want};
+
+pub(crate) const STORIES: &[(&str, fn() -> Told)] =
+    &[("the_page_with_the_questions_of_a_night_is_true", || World::tell_formed(3, 1, page))];
+
+const PAGE: &str = include_str!("../../docs/answers.md");
+
+/// The time in the page's commands, for which the story puts that of its own night.
+const THEN: &str = "2026-12-22 03:14:07";
+
+const CREATE: [&str; 8] = [
+    "pcs resource create web ocf:heartbeat:Dummy op monitor interval=1s meta migration-threshold=1 --disabled",
+    "pcs constraint location web prefers ser1=100 ser2=50",
+    "pcs resource enable web --wait",
+    "pcs resource create db ocf:pacemaker:Stateful promotable clone-max=2 --disabled",
+    "pcs constraint location db-clone avoids ser1",
+    "pcs constraint location db-clone rule role=Promoted score=100 '#uname eq ser3'",
+    "pcs resource enable db-clone --wait",
+    "pcs resource create backup ocf:heartbeat:Dummy --wait",
+];
+
+fn page(world: &mut World) -> Told {
+    for line in CREATE {
+        world.does(0, line)?;
+    }
+    world.started_on(0, "web", 0)?;
+    world.does(0, "rm /run/resource-agents/Dummy-web.state")?;
+    world.started_on(0, "web", 1)?;
+    world.until_idle(0)?;
+    let then = world.does(0, "sleep 1.1; date '+%F %T'; sleep 1.1")?.stdout.trim().to_owned();
+    world.does(0, "pcs resource disable backup --wait")?;
+    let examples = examples();
+    want(examples.len() >= 8, || format!("the page has too few examples: {examples:?}"))?;
+    for (command, shown) in examples {
+        let wanted = Regex::new(&pattern(&shown)).map_err(|error| error.to_string())?;
+        let what = format!("what the page shows:\n{}", shown.join("\n"));
+        world
+            .until(2, &command.replace(THEN, &then), &what, |said| wanted.is_match(&said.stdout))?;
+    }
+    Ok(())
+}
+
+/// Returns each command with the lines below it.
+fn examples() -> Vec<(&'static str, Vec<&'static str>)> {
+    let blocks = PAGE.split("\n    ser3# ").skip(1);
+    let example = |block: &'static str| {
+        let mut lines = block.lines();
+        Some((lines.next()?, lines.map_while(|line| line.strip_prefix("    ")).collect()))
+    };
+    blocks.filter_map(example).collect()
+}
+
+/// Returns the expression for an output that has these lines.
+fn pattern(shown: &[&str]) -> String {
+    let mut pattern = String::from(r"\A");
+    for line in shown {
+        if line.trim() == "…" {
+            pattern.push_str(r"(.*\n)*");
+            continue;
+        }
+        let words = line.split(' ').map(|word| match word {
+            "Tue" | "Dec" => r"\w+ ?".to_owned(),
+            _ if word.contains("ser") => regex::escape(word),
+            _ => numbers(word),
+        });
+        pattern.push_str(&words.collect::<Vec<_>>().join(" ").replace('…', ".*"));
+        pattern.push('\n');
+    }
+    pattern + r"\z"
+}
+
+/// Returns the expression for a word whose numbers may be others.
+fn numbers(word: &str) -> String {
+    let mut pattern = String::new();
+    for letter in word.chars() {
+        if !letter.is_ascii_digit() {
+            pattern.push_str(&regex::escape(letter.encode_utf8(&mut [0; 4])));
+        } else if !pattern.ends_with(r"\d+") {
+            pattern.push_str(r"\d+");
+        }
+    }
+    pattern
+}
