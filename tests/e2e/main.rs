@@ -127,6 +127,7 @@ fn main() -> ExitCode {
                 database::missing(name)
                     .or_else(|| clients::missing(name))
                     .or_else(|| imported::missing(name))
+                    .or_else(|| own_agents::missing(name))
             };
             let missing = missing.clone().or_else(needed);
             Trial::ignorable_test(name, move || match missing {

@@ -1,11 +1,73 @@
 //! Our own agents, on hosts where no others are installed.
 
-use crate::world::{Told, World};
+use crate::world::{Told, World, want};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] =
-    &[("without_installed_agents_our_own_serve_and_tell_of_the_node", || {
+pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+    ("without_installed_agents_our_own_serve_and_tell_of_the_node", || {
         World::tell_without_installed_agents(own)
-    })];
+    }),
+    (TESTER, || World::tell_formed(2, 1, tested)),
+];
+
+const TESTER: &str = "ocf_tester_passes_each_of_our_agents";
+
+/// What this machine lacks for one of these stories, with the way to get it.
+pub(crate) fn missing(story: &str) -> Option<String> {
+    let lacks = story == TESTER
+        && ["ocf-tester", "xmllint"]
+            .into_iter()
+            .any(|name| lab::enter::find_program(name).is_none());
+    lacks.then(|| {
+        "ocf-tester cannot run; on Debian: apt-get install resource-agents libxml2-utils".to_owned()
+    })
+}
+
+/// The parameters of the agents that need some.
+const PARAMETERS: [(&str, &str); 8] = [
+    ("IPaddr2", "-o ip=172.25.0.100"),
+    ("ClusterMon", "-o htmlfile=/run/cluster.html"),
+    ("ifspeed", "-o iface=eth0"),
+    ("ping", "-o host_list=172.25.0.2"),
+    ("check", "-o command=true"),
+    ("connections", "-o interface=eth0"),
+    ("director", "-o virtual=172.25.0.101:80 -o server=172.25.0.2"),
+    ("realserver", "-o ip=172.25.0.102"),
+];
+
+fn tested(world: &mut World) -> Told {
+    let mut failed = Vec::new();
+    for (provider, name) in agents::list() {
+        // these two cannot start without what they look after: the kernel's balancer, a disk
+        let needs = match name {
+            "connections" => "test -e /proc/net/ip_vs",
+            "HealthSMART" => "command -v smartctl && test -b /dev/sda",
+            _ => "true",
+        };
+        if world.run(0, needs)?.code != 0 {
+            continue;
+        }
+        let file = format!("/run/{provider}-{name}");
+        world.host(0).write_file(
+            &file,
+            &format!("#!/bin/sh\nexec systole agent ocf:{provider}:{name} \"$@\"\n"),
+        )?;
+        let given =
+            PARAMETERS.iter().find(|(known, _)| *known == name).map_or("", |(_, given)| given);
+        let said =
+            world.run(0, &format!("chmod 755 {file} && ocf-tester -n tried {given} {file}"))?;
+        // Its DTD is that of OCF 1.0, so it refuses the metadata of all agents that use 1.1, Pacemaker's too.
+        let metadata = agents::metadata(provider, name).unwrap_or_default();
+        let is_newer = ["reloadable=", "unique-group="].iter().any(|word| metadata.contains(word));
+        let wanted: &[&str] = match is_newer {
+            true => &["does not conform to ra-api-1.dtd", "failed 1 tests"],
+            false => &["passed all tests"],
+        };
+        if !wanted.iter().all(|words| said.both().contains(words)) {
+            failed.push(said.both());
+        }
+    }
+    want(failed.is_empty(), || failed.join("\n"))
+}
 
 fn own(world: &mut World) -> Told {
     world.says(0, "pcs resource agents ocf:pacemaker", &["HealthCPU", "SysInfo", "ifspeed"])?;

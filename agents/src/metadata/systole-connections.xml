@@ -1,4 +1,5 @@
 <?xml version="1.0"?>
+<!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">
 <resource-agent name="connections" version="1.0">
   <version>1.0</version>
   <longdesc lang="en">
