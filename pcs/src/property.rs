@@ -158,10 +158,11 @@ fn bad_value(parameter: &Parameter, value: &str) -> Option<Message> {
                 "a pacemaker boolean value: '0', '1', 'false', 'n', 'no', 'off', 'on', 'true', 'y', 'yes'",
             ),
         ),
-        "nonnegative_integer" => (
-            is_infinity(value) || (!value.is_empty() && value.chars().all(|c| c.is_ascii_digit())),
-            Wanted::Words("a positive integer or INFINITY"),
-        ),
+        "nonnegative_integer" => {
+            let number = value.strip_prefix('+').unwrap_or(value);
+            let is_number = !number.is_empty() && number.chars().all(|c| c.is_ascii_digit());
+            (is_infinity(value) || is_number, Wanted::Words("a positive integer or INFINITY"))
+        }
         "integer" => {
             let number = value.strip_prefix(['+', '-']).unwrap_or(value);
             let good = is_infinity(number)

@@ -40,6 +40,13 @@ fn properties_that_slow_the_cluster_down_are_set_without_a_word() {
 }
 
 #[test]
+fn a_count_may_have_a_plus_and_no_minus() {
+    let home = Home::new();
+    home.quietly(&["property set cluster-ipc-limit=+500"]);
+    assert!(home.pcs("property set -- cluster-ipc-limit=-500").ends_with("exit 1\n"));
+}
+
+#[test]
 fn a_bad_property_is_refused_with_the_way_out() {
     let home = Home::new();
     assert_eq!(

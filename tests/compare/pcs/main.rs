@@ -8,7 +8,7 @@
 //! out; and it is left out, with the reason, where there is no pcs or no start files (`starts`).
 //! `SYSTOLE_ORACLE` names the command of the other pcs, which may be one in a folder of its own that shares the
 //! folder of temporary files: `SYSTOLE_ORACLE='chroot /opt/other pcs'`. `OCF_ROOT=/opt/other/usr/lib/ocf` lets ours look
-//! at the same agents.
+//! at the same agents. That system needs `iproute2`, the fence agents of the commands, and `/run/resource-agents`.
 //!
 //! What 0.12 does otherwise than 0.11 is in `newer.rs` with its reason, what later versions of 0.12 do otherwise than
 //! its first one in `later.rs`, what we do otherwise on purpose in `purpose.txt`. All else is printed by kinds, the most frequent first, and fails: it is looked at, and mended,
