@@ -2,6 +2,7 @@
 //! get fixed ones, from [`exec::files`].
 
 use std::fs;
+use std::io::ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
 use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::FileExt as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -55,8 +56,11 @@ pub fn replace_with_mode(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()>
     }
     stored?;
     match exec::files::sync_directory(directory) {
-        // a user may write into a directory that they may not read; the file is in its place all the same
-        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(()),
+        // A user may write into a directory that they may not read, and some file systems sync no directories. The
+        // file is in its place all the same.
+        Err(error) if matches!(error.kind(), PermissionDenied | InvalidInput | Unsupported) => {
+            Ok(())
+        }
         synced => synced,
     }
 }

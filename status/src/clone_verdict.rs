@@ -32,11 +32,11 @@ pub fn lines(asked: &[&Explanation], document: &Element) -> Vec<String> {
     let is_full = limit.is_some_and(|limit| homes.len() >= limit);
     for account in first.nodes.iter().filter(|account| !homes.contains(account.node.as_str())) {
         let node = &account.node;
-        // a greater clone-max does not help against a location constraint
+        // a greater clone-max does not help against a constraint, a failure or the health of a node
         let is_banned = account
             .contributions
             .iter()
-            .any(|part| part.score.forbids() && matches!(part.cause, Cause::Location { .. }));
+            .any(|part| part.score.forbids() && !matches!(part.cause, Cause::BuiltIn { .. }));
         let why = match (why_unavailable(&account.unavailable), limit) {
             (Some(why), _) => format!("it {why}"),
             (None, Some(limit)) if is_full && !is_banned => format!(

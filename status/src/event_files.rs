@@ -19,7 +19,11 @@ const BYTES_MAX: u64 = 4 << 20;
 /// So much of a file is searched at a time.
 const PIECE: usize = 256 << 10;
 
-/// No event is kept longer. Each file takes the events of its share of this time at most.
+/// The last events are looked for in so many bytes at the end of a file, then in so many times as much, and so on.
+const LAST_PIECE: u64 = 64 << 10;
+const GROWTH: u64 = 4;
+
+/// Events are kept for about so long. Each file takes the events of its share of this time at most.
 const AGE_MAX: Duration = Duration::from_secs(180 * 24 * 3600);
 
 /// Writes events.
@@ -128,31 +132,35 @@ pub fn read(directory: &Path, at_least: usize) -> io::Result<Vec<Event>> {
     Ok(without_copies(events))
 }
 
-/// Returns the last events that are no routine, so many at most, the oldest first. It reads only the ends of the two
-/// newest files, so it can be called many times a second.
+/// Returns the last events that are no routine, so many at most, the oldest first. It reads the files from their ends,
+/// and no further than it must, so it can be called many times a second.
 ///
 /// # Errors
 /// A file could not be read.
 pub fn last(directory: &Path, count: usize) -> io::Result<Vec<Told>> {
     let mut found: Vec<Told> = Vec::new();
-    for age in 0..2 {
+    for age in 0..FILES {
         let mut file = match File::open(file(directory, age)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             file => file?,
         };
-        let start = file.metadata()?.len().saturating_sub(PIECE as u64);
-        file.seek(io::SeekFrom::Start(start))?;
-        let mut end = Vec::new();
-        file.read_to_end(&mut end)?;
-        let end = String::from_utf8_lossy(&end);
-        // a line that begins before the piece is no event
-        let told = end.lines().rev().filter_map(|line| Event::read(line)?.told());
-        found.extend(told.filter(|told| !told.is_routine).take(count - found.len()));
+        let (length, mut size) = (file.metadata()?.len(), LAST_PIECE);
+        let mut of_file = Vec::new();
+        while found.len() + of_file.len() < count && size / GROWTH < length.max(LAST_PIECE) {
+            file.seek(io::SeekFrom::Start(length.saturating_sub(size)))?;
+            let mut end = Vec::new();
+            file.read_to_end(&mut end)?;
+            let end = String::from_utf8_lossy(&end);
+            // a line that begins before the piece is no event
+            let told = end.lines().filter_map(|line| Event::read(line)?.told());
+            of_file = told.filter(|told| !told.is_routine).collect();
+            size *= GROWTH;
+        }
+        found.splice(0..0, of_file);
     }
-    found.reverse();
-    // nodes tell each other what they missed, so the order of lines is not that of time
+    // nodes tell each other what they missed, so the lines that were read are not in the order of time
     found.sort_by_key(|told| told.time);
-    Ok(found)
+    Ok(found.split_off(found.len().saturating_sub(count)))
 }
 
 /// Reads all events that contain one of some words, and not only the beginning of a longer one, the oldest first. Each is there once.
@@ -277,13 +285,22 @@ mod tests {
         for (number, text) in (2..).zip(["a", "b", "c", "d", "e"]) {
             add(number, "lost", text.to_owned());
         }
-        add(7, "finished", "routine".to_owned());
+        for number in 7..12 {
+            add(number, "finished", "routine ".repeat(PIECE / 16));
+        }
         assert!(file(directory.path(), 1).exists());
         let texts = |count| -> Vec<String> {
             last(directory.path(), count).unwrap().into_iter().map(|told| told.text).collect()
         };
         assert_eq!(texts(2), ["d", "e"]);
-        assert_eq!(texts(9), ["a", "b", "c", "d", "e"]);
+        assert_eq!(texts(5), ["a", "b", "c", "d", "e"]);
+        assert_eq!(texts(9).len(), 6);
+        for (time, text) in [(9, "newest"), (5, "told late")] {
+            let event =
+                Event::new(NodeId(2), time, WallTime(time.cast_signed()), &(), text.to_owned());
+            files.add(&event.line).unwrap();
+        }
+        assert_eq!(texts(1), ["newest"]);
         assert_eq!(last(&directory.path().join("none"), 3).unwrap(), []);
     }
 

@@ -17,6 +17,14 @@ const SAMPLE: &str = "/usr/share/pacemaker/alerts/alert_file.sh.sample";
 const AGENT: &str = "/var/lib/pacemaker/alert_file.sh";
 const LOG: &str = "/var/log/pcmk_alert_file.log";
 
+/// What this machine lacks for one of these stories, with the way to get it.
+pub(crate) fn missing(story: &str) -> Option<String> {
+    let needs_samples =
+        ["the_sample_alert", "every_kind_of_alert"].iter().any(|name| story.starts_with(name));
+    (needs_samples && !std::path::Path::new(SAMPLE).exists())
+        .then(|| format!("{SAMPLE} is not there; on Debian: apt-get install pacemaker-cli-utils"))
+}
+
 fn sample(world: &mut World) -> Told {
     for number in 0..world.count() {
         world.does(number, &format!("install --mode=0755 {SAMPLE} {AGENT}"))?;

@@ -229,12 +229,17 @@ fn on_a_terminal(world: &mut World) -> Told {
     let events =
         world.run(0, "timeout 60 script -qec 'timeout 2 systole events' /dev/null")?.stdout;
     want(events.contains(&left) && !events.contains('{'), || events.clone())?;
-    let piped = world.run(0, "timeout 1 systole events | cat")?.stdout;
-    want(!piped.contains(&left), || format!("a pipe gets only what is new:\n{piped}"))?;
+    let piped = "systole events > /tmp/piped & for n in $(seq 300); do pcs node attribute ser1 tried=$n; \
+                 grep -q tried /tmp/piped && break; sleep 0.1; done; kill $!; cat /tmp/piped";
+    let piped = world.run(0, piped)?.stdout;
+    let is_new = piped.starts_with('{') && !piped.contains(r#""kind":"lost""#);
+    want(is_new, || format!("a pipe gets only what is new, as JSON:\n{piped}"))?;
     let doctor = "script -qec 'stty cols 60 rows 24; pcs cluster doctor' /dev/null";
     let folded = world.run(0, &format!("timeout 60 {doctor}"))?.stdout;
-    let fits = folded.lines().all(|line| line.chars().count() <= 60);
-    want(folded.contains("findings") && fits, || folded.clone())?;
+    let mut findings = folded.lines().filter(|line| line.starts_with('*'));
+    let fits = findings.all(|line| line.chars().count() <= 60);
+    let is_whole = folded.contains("then pcs property set stonith-enabled=true");
+    want(fits && is_whole, || folded.clone())?;
     let is_wide = |line: &str| line.trim_start_matches("\u{1b}[H").find('\u{1b}') > Some(80);
     want(!said.lines().any(is_wide), || said.clone())
 }

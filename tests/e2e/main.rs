@@ -126,6 +126,7 @@ fn main() -> ExitCode {
             let needed = || {
                 database::missing(name)
                     .or_else(|| clients::missing(name))
+                    .or_else(|| alerts::missing(name))
                     .or_else(|| imported::missing(name))
                     .or_else(|| own_agents::missing(name))
             };

@@ -14,6 +14,7 @@ use super::findings::ClusterFacts;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 use client::peers::{Trouble, ask_all};
+use client::terminal;
 
 /// A host that does not answer in this time is a finding.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -24,7 +25,6 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     if !words.is_empty() {
         return Err(Failure::Usage { area: "cluster", command: "doctor" });
     }
-    context.shows_sentences = true;
     let document = context.cib()?;
     let info = context.live()?.info().or_else(|error| fail(error.to_string()))?;
     let (now, options) = clock::scheduler();
@@ -57,7 +57,11 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let findings = facts.findings();
     if !context.as_json(|| &findings)? {
         for finding in &findings {
-            context.print(&format!("* {}\n  {}", finding.text, finding.remedy));
+            // a remedy stays one line, so that it can be pasted
+            let text = format!("* {}\n", finding.text);
+            let text = terminal::size()
+                .map_or(text.clone(), |(columns, _)| terminal::folded(&text, columns));
+            context.print(&format!("{text}  {}", finding.remedy));
         }
         context.print(&match findings.len() {
             0 => "Nothing was found that should be changed".to_owned(),

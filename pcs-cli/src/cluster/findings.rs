@@ -65,7 +65,7 @@ impl ClusterFacts<'_> {
             all.extend(self.resource(&status::effective::with_template(self.document, resource)));
         }
         let remedy =
-            |text: &str| if text.contains("firewall") { OPEN_PORTS } else { "see 'pcs status'" };
+            |text: &str| if text.contains("a firewall ") { OPEN_PORTS } else { "see 'pcs status'" };
         all.extend(self.info.warnings.iter().map(|text| finding(text, remedy(text))));
         all
     }
