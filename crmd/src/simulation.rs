@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use crate::core::graph::{ActionKind, GraphAction, TransitionGraph};
 use crate::core::runner::{Began, Limits, Runner};
+use crate::core::task::Task;
 use cib::Element;
-use model::WallTime;
+use model::{AgentAction, WallTime};
 use pengine::status::{ResourceKind, ResourceStatus, Status};
 
 /// A result to make up: `RESOURCE_TASK_INTERVAL@NODE=RC`.
@@ -180,7 +181,7 @@ fn act(
             let step = Step::Pseudo { task: action.key.clone(), node: action.node.clone() };
             (vec![step], true)
         }
-        ActionKind::Cluster if action.task == "stonith" => {
+        ActionKind::Cluster if action.task == Task::Fence => {
             let how = action.meta("stonith_action").unwrap_or("reboot").to_owned();
             if how != "on" {
                 fence(document, node, action.node_uuid.as_deref());
@@ -189,7 +190,7 @@ fn act(
         }
         ActionKind::Cluster => {
             let step = Step::Cluster {
-                task: action.task.clone(),
+                task: action.task.name().to_owned(),
                 resource: action.resource.as_ref().map(|resource| resource.id.clone()),
                 node: node.to_owned(),
             };
@@ -221,13 +222,13 @@ fn operation(
     let interval = action.interval_ms();
     let mut steps = vec![Step::Operation {
         resource: resource.clone(),
-        task: action.task.clone(),
+        task: action.task.name().to_owned(),
         interval_ms: interval,
         node: node.to_owned(),
     }];
     let target = action.target_rc();
     // what erases a history leaves no result in it
-    if action.task == "delete" {
+    if action.task == Task::Delete {
         return (steps, true);
     }
     let spec = failures.iter().find(|spec| {
@@ -235,7 +236,7 @@ fn operation(
             || action.resource.as_ref().is_some_and(|r| {
                 r.id == spec.resource || r.long_id.as_deref() == Some(&spec.resource)
             }))
-            && spec.task == action.task
+            && spec.task == action.task.name()
             && spec.interval_ms == interval
             && spec.node == node
     });
@@ -247,7 +248,7 @@ fn operation(
         steps.push(Step::Pretended { action: action.id.0, rc });
     }
     if spec.is_some() && is_counted(rc, interval) {
-        let operation = (history.as_str(), action.task.as_str(), interval);
+        let operation = (history.as_str(), action.task.name(), interval);
         steps.extend(count_failure(document, node, action.node_uuid.as_deref(), operation, now));
     }
     let recorded =
@@ -323,7 +324,10 @@ fn record(document: &mut Element, action: &GraphAction, resource: &str, result: 
     let element = lrm_resource(document, action, resource);
     let interval = action.interval_ms();
     // a reload leaves the resource as a start would
-    let task = if action.task.starts_with("reload") { "start" } else { action.task.as_str() };
+    let task = match &action.task {
+        Task::Agent(AgentAction::Reload | AgentAction::ReloadAgent) => "start",
+        task => task.name(),
+    };
     let operation_key = format!("{name}_{task}_{interval}");
     let migration = matches!(task, "migrate_to" | "migrate_from");
     let last = format!("{name}_last_0");
@@ -452,7 +456,7 @@ pub fn inject(document: &mut Element, spec: &Spec, known: &Known) -> Result<Vec<
     let action = GraphAction {
         id: crate::core::graph::ActionId(0),
         kind: ActionKind::Resource,
-        task: spec.task.clone(),
+        task: spec.task.as_str().into(),
         key: format!("{}_{}_{}", spec.resource, spec.task, spec.interval_ms),
         internal_key: None,
         node: Some(spec.node.clone()),

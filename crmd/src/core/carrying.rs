@@ -26,6 +26,7 @@ use super::planning::describe;
 use super::runner::{Began, Limits, Progress};
 use super::state::{MemberState, Transition, Urgency};
 use super::status::StatusChange;
+use super::task::Task;
 use super::waiting::{LONG_MS, Waiting};
 
 /// What is allowed on top of an operation's own timeout before its node is asked what became of
@@ -111,14 +112,14 @@ impl Controller {
         early_results: &mut BTreeMap<OperationKey, bool>,
         out: &mut Vec<Effect>,
     ) -> Began {
-        match (action.kind, action.task.as_str()) {
+        match (action.kind, &action.task) {
             (ActionKind::Pseudo, _) => Began::Done,
-            (_, "delete" | "lrm_delete") => self.forget_resource(now, action, out),
+            (_, Task::Delete | Task::DeleteHistory) => self.forget_resource(now, action, out),
             (ActionKind::Resource, _) => {
                 self.begin_operation(now, transition, action, early_results, out)
             }
-            (ActionKind::Cluster, "clear_failcount") => self.clear_fail_count(now, action, out),
-            (ActionKind::Cluster, "do_shutdown") => match executing_node(action) {
+            (ActionKind::Cluster, Task::ClearFailCount) => self.clear_fail_count(now, action, out),
+            (ActionKind::Cluster, Task::Shutdown) => match executing_node(action) {
                 // the scheduler takes a silent member for an empty one; that is nobody's word
                 Some(node) if self.members.answers(node) => {
                     self.let_go(now, node, out);
@@ -126,7 +127,7 @@ impl Controller {
                 }
                 Some(_) | None => Began::Failed,
             },
-            (ActionKind::Cluster, "stonith") => self.begin_fencing(now, action, out),
+            (ActionKind::Cluster, Task::Fence) => self.begin_fencing(now, action, out),
             (ActionKind::Cluster, _) => Began::Failed,
         }
     }

@@ -16,6 +16,7 @@ use super::interface::{Duty, Effect, Now};
 use super::journal::What;
 use super::runner::Began;
 use super::state::{UnderWay, Urgency};
+use super::task::Task;
 use super::waiting::Waiting;
 
 /// By this attribute the scheduler knows that a node has its storage.
@@ -206,7 +207,7 @@ impl Controller {
             .graph()
             .actions
             .values()
-            .filter(|action| action.task == "stonith" && action.kind == ActionKind::Cluster)
+            .filter(|action| action.task == Task::Fence && action.kind == ActionKind::Cluster)
             .filter_map(executing_node)
             .collect();
         self.fencings.keep_only(&wanted);

@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 
 use cib::Element;
 
+use super::task::Task;
+
 /// Identifies an action within its graph (the `id` the scheduler numbered it with).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ActionId(pub u64);
@@ -43,8 +45,8 @@ pub struct GraphAction {
     pub id: ActionId,
     /// Who does it.
     pub kind: ActionKind,
-    /// What: `start`, `monitor`, `stonith`, …
-    pub task: String,
+    /// What is done.
+    pub task: Task,
     /// `RESOURCE_TASK_INTERVAL`, with the resource name that histories use.
     pub key: String,
     /// The key with the scheduler's own instance name, where that differs.
@@ -209,7 +211,7 @@ fn read_action(element: &Element) -> Result<GraphAction, GraphError> {
             "crm_event" => ActionKind::Cluster,
             _ => ActionKind::Pseudo,
         },
-        task: need("operation")?,
+        task: need("operation")?.as_str().into(),
         key: need("operation_key")?,
         internal_key: text("internal_operation_key"),
         node: text("on_node"),

@@ -10,6 +10,7 @@ use model::{
 
 use super::graph::{ActionId, ActionKind, GraphAction, TransitionGraph};
 use super::interface::Now;
+use super::task::Task;
 
 /// Names an operation that is under way: at most one of a name for a resource on a node, and one that cancels it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,14 +27,15 @@ impl OperationKey {
     pub(super) fn of_action(action: &GraphAction) -> Option<Self> {
         let node = executing_node(action)?;
         let resource = ResourceId::from(action.resource.as_ref()?.id.as_str());
-        let (name, is_cancellation) = match (action.kind, action.task.as_str()) {
-            (ActionKind::Pseudo | ActionKind::Cluster, _) | (_, "delete" | "lrm_delete") => {
+        let (name, is_cancellation) = match (action.kind, &action.task) {
+            (ActionKind::Pseudo | ActionKind::Cluster, _)
+            | (_, Task::Delete | Task::DeleteHistory) => {
                 return None;
             }
-            (ActionKind::Resource, "cancel") => {
-                (action.meta("operation").unwrap_or("monitor"), true)
+            (ActionKind::Resource, Task::Cancel) => {
+                (action.meta("operation").map_or(AgentAction::Monitor, Into::into), true)
             }
-            (ActionKind::Resource, task) => (task, false),
+            (ActionKind::Resource, task) => (task.name().into(), false),
         };
         let operation = OperationName::new(name, action.interval_ms());
         Some(Self { node, resource, operation, is_cancellation })

@@ -30,6 +30,7 @@ pub mod runner;
 mod sight;
 mod state;
 pub mod status;
+pub mod task;
 #[cfg(test)]
 pub(crate) mod testing;
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
-use model::{Member, Monotonic, NodeId, NodeName, WallTime};
+use model::{AgentAction, Member, Monotonic, NodeId, NodeName, WallTime};
 
 use super::controller::Controller;
 use super::entry::NodeRecord;
@@ -14,6 +14,7 @@ use super::interface::{Effect, Now, Severity};
 use super::journal::What;
 use super::runner::ABORT_ALL;
 use super::state::{Transition, Urgency};
+use super::task::Task;
 
 /// Changes are gathered this long before a plan is made for them, so that a thousand of them cost
 /// few plans; too short for anybody to notice.
@@ -218,10 +219,10 @@ impl Controller {
 fn told_actions(graph: &TransitionGraph) -> Vec<String> {
     let ids = graph.synapses.iter().flat_map(|synapse| &synapse.actions);
     let mut actions: Vec<&GraphAction> = ids.filter_map(|id| graph.actions.get(id)).collect();
-    actions.sort_by_key(|action| match (action.task.as_str(), action.interval_ms()) {
-        ("monitor", 0) => 3,
-        ("monitor" | "cancel", _) => 4,
-        ("stop" | "demote" | "migrate_to", _) => 1,
+    actions.sort_by_key(|action| match (&action.task, action.interval_ms()) {
+        (Task::Agent(AgentAction::Monitor), 0) => 3,
+        (Task::Agent(AgentAction::Monitor) | Task::Cancel, _) => 4,
+        (Task::Agent(AgentAction::Stop | AgentAction::Demote | AgentAction::MigrateTo), _) => 1,
         _ if action.kind == ActionKind::Resource => 2,
         // a fencing, or a node that leaves
         _ => 0,
@@ -248,19 +249,23 @@ pub(super) fn describe(action: &GraphAction) -> Option<String> {
         (ActionKind::Pseudo, _) => None,
         (ActionKind::Resource | ActionKind::Cluster, Some(resource)) => {
             let name = resource.long_id.as_ref().unwrap_or(&resource.id);
-            let what = match (action.task.as_str(), action.interval_ms()) {
-                ("monitor", 0) => "probe",
-                ("cancel", _) => "cancel monitor",
-                ("clear_failcount", _) => "clear fail count",
-                (task, _) => task,
+            let what = match (&action.task, action.interval_ms()) {
+                (Task::Agent(AgentAction::Monitor), 0) => "probe",
+                (Task::Cancel, _) => "cancel monitor",
+                (Task::ClearFailCount, _) => "clear fail count",
+                (task, _) => task.name(),
             };
             Some(format!("{what} {name} on {node}"))
         }
         (ActionKind::Resource | ActionKind::Cluster, None) => {
-            let what = match action.task.as_str() {
-                "stonith" => "fence",
-                "do_shutdown" => "shut down",
-                task => task,
+            let what = match &action.task {
+                Task::Fence => "fence",
+                Task::Shutdown => "shut down",
+                Task::Agent(_)
+                | Task::Cancel
+                | Task::Delete
+                | Task::DeleteHistory
+                | Task::ClearFailCount => action.task.name(),
             };
             Some(format!("{what} {node}"))
         }

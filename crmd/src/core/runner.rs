@@ -5,7 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::AgentAction;
+
 use super::graph::{ActionId, ActionKind, GraphAction, Synapse, TransitionGraph};
+use super::task::Task;
 
 /// A priority that no action of a graph reaches but those marked infinite.
 pub const ABORT_ALL: i64 = 1_000_000;
@@ -382,7 +385,7 @@ fn executing_node(action: &GraphAction) -> Option<&str> {
 }
 
 fn migrates(action: &GraphAction) -> bool {
-    matches!(action.task.as_str(), "migrate_to" | "migrate_from")
+    matches!(action.task, Task::Agent(AgentAction::MigrateTo | AgentAction::MigrateFrom))
 }
 
 #[cfg(test)]

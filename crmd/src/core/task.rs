@@ -1,0 +1,62 @@
+//! What an action of a plan does.
+
+use model::AgentAction;
+
+/// What an action of a plan does. The names are those of Pacemaker's transition graphs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Task {
+    /// An action of a resource's agent. Points that others wait for have such names, too.
+    Agent(AgentAction),
+    /// Ends a repeated operation.
+    Cancel,
+    /// Erases the history of a resource on a node.
+    Delete,
+    /// The same, under the name that it has as an action of the controller.
+    DeleteHistory,
+    /// Clears a fail count.
+    ClearFailCount,
+    /// Lets a node leave.
+    Shutdown,
+    /// Fences a node.
+    Fence,
+}
+
+impl Task {
+    /// Returns its name in a graph.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Agent(action) => action.name(),
+            Self::Cancel => "cancel",
+            Self::Delete => "delete",
+            Self::DeleteHistory => "lrm_delete",
+            Self::ClearFailCount => "clear_failcount",
+            Self::Shutdown => "do_shutdown",
+            Self::Fence => "stonith",
+        }
+    }
+}
+
+impl From<&str> for Task {
+    fn from(name: &str) -> Self {
+        use Task::{Cancel, ClearFailCount, Delete, DeleteHistory, Fence, Shutdown};
+        let known = [Cancel, Delete, DeleteHistory, ClearFailCount, Shutdown, Fence];
+        let known = known.into_iter().find(|task| task.name() == name);
+        known.unwrap_or_else(|| Self::Agent(name.into()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_name_is_kept_and_only_those_of_the_controller_are_no_action_of_an_agent() {
+        for name in ["cancel", "delete", "lrm_delete", "clear_failcount", "do_shutdown", "stonith"]
+        {
+            assert!(!matches!(Task::from(name), Task::Agent(_)), "{name}");
+            assert_eq!(Task::from(name).name(), name);
+        }
+        assert_eq!(Task::from("start"), Task::Agent(AgentAction::Start));
+        assert_eq!(Task::from("running").name(), "running");
+    }
+}
