@@ -136,8 +136,10 @@ fn waits(world: &mut World) -> Told {
     for host in 0..3 {
         let (create, look) =
             ("pcs resource create new ocf:test:journal", "pcs resource disable new");
+        world.catch_up(host, (host + 2) % 3)?;
         world.does(host, &format!("{create} && {look} && pcs resource delete new"))?;
     }
+    world.catch_up(0, 2)?;
     for other in [0, 1] {
         let name = world.name(other);
         world.does(0, &format!("pcs constraint location partner avoids {name}"))?;
@@ -151,6 +153,8 @@ fn waits(world: &mut World) -> Told {
     world.until_idle(0)?;
     let root = format!("{only} is in standby");
     let remedy = format!("pcs node unstandby {only}");
+    world.catch_up(1, 0)?;
+    world.until_idle(1)?;
     let said = world.says(1, "pcs resource explain c", &[&root, &remedy])?;
     let first = said.stdout.lines().next().unwrap_or_default();
     want(first.starts_with("c is stopped because partner does not run"), || said.stdout.clone())?;
@@ -169,7 +173,8 @@ fn waits(world: &mut World) -> Told {
 
 /// Returns the first line that explains a resource.
 fn verdict(world: &World, on: usize, id: &str) -> Told<String> {
-    let said = world.does(on, &format!("pcs resource explain {id}"))?;
+    // it fails until the resource has arrived on that node
+    let said = world.run(on, &format!("pcs resource explain {id}"))?;
     Ok(said.stdout.lines().next().unwrap_or_default().to_owned())
 }
 
@@ -248,7 +253,7 @@ fn clones(world: &mut World) -> Told {
     world.does(0, "pcs resource create web ocf:test:journal clone clone-max=2")?;
     world.until_idle(0)?;
     let why = ["has no instance: clone-max is 2", "pcs resource meta web-clone clone-max=3"];
-    world.says(1, "pcs resource explain web-clone", &why)?;
+    world.until_says(1, "pcs resource explain web-clone", &why)?;
     world.does(0, "pcs resource create db ocf:heartbeat:Stateful promotable")?;
     let (liked, wins) = (world.name(0).to_owned(), world.name(1).to_owned());
     for (node, score) in [(&liked, 300), (&wins, 900)] {

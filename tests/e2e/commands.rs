@@ -35,6 +35,7 @@ fn plans(world: &mut World) -> Told {
     let before = version(world)?;
 
     // what would be done is said, and not done
+    world.started_on(asker, "one", home)?;
     let said = world.says(
         asker,
         &format!("pcs node standby {name} --plan"),

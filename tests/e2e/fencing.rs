@@ -370,7 +370,7 @@ fn people(world: &mut World) -> Told {
     world.power.slow_down(Duration::from_millis(100))?;
     world.refuses(0, "pcs stonith fence nosuch", &["unable to fence 'nosuch'"])?;
     world.does(0, "pcs stonith history cleanup")?;
-    world.says(2, "pcs stonith history", &["No fencing is remembered"]).map(drop)
+    world.until_says(2, "pcs stonith history", &["No fencing is remembered"])
 }
 
 /// Stands for the agent of that name: notes on its host what that was given access to.
@@ -414,7 +414,9 @@ fn other_disks(world: &mut World) -> Told {
     let change = "pcs stonith update-scsi-devices disks";
     let opened = ["ser1: has access to /dev/b", "ser2: has access to /dev/b"];
     world.says(0, &format!("{change} add /dev/b"), &opened)?;
+    world.catch_up(1, 0)?;
     world.does(1, &format!("{change} remove /dev/a"))?;
+    world.catch_up(0, 1)?;
     world.refuses(0, &format!("{change} add /dev/locked"), &["ser1", "/dev/locked is locked"])?;
     world.refuses(0, &format!("{change} remove /dev/b"), &["at least one disk"])?;
     world.refuses(0, "pcs stonith update-scsi-devices power set /dev/b", &["'fence_lab'"])?;

@@ -186,6 +186,7 @@ fn by_hand(world: &mut World) -> Told {
     world.refuses(0, "pcs resource restart D", &["not running on any node"])?;
     world.does(0, "pcs resource enable D --wait")?;
     let home = world.started(0, "D")?;
+    world.started_on(1 - home, "D", home)?;
     world.refuses(1 - home, "pcs resource debug-start D", &["it is active on ser"])?;
     world.refuses(1 - home, "crm_resource --force-start -r D", &["it is active on ser"])?;
     world.does(1 - home, "pcs resource debug-start D --force")?;

@@ -314,6 +314,13 @@ impl World {
         self.does(number, "crm_resource --wait --timeout 60s").map(drop)
     }
 
+    /// Waits until a node has the configuration that another one has. A change is answered when a majority has it,
+    /// so a story that asks elsewhere at once may ask before it has arrived there.
+    pub(crate) fn catch_up(&self, number: usize, with: usize) -> Told {
+        let of = |host| self.does(host, "cibadmin -Q --scope configuration").map(|s| s.stdout);
+        self.wait("the same configuration on both", || Ok(of(number)? == of(with)?))
+    }
+
     /// Waits until this many nodes are online with a DC, as one of them sees it.
     pub(crate) fn online(&self, number: usize, count: usize) -> Told {
         self.cluster.wait_online(number, count, PATIENCE)?;
