@@ -21,6 +21,7 @@ mod crashes;
 mod daemons;
 mod database;
 mod document_steps;
+mod failures;
 mod fencing;
 mod fields;
 mod history;
@@ -74,6 +75,7 @@ fn stories() -> Vec<Story> {
         copies::STORIES,
         database::STORIES,
         crashes::STORIES,
+        failures::STORIES,
         fencing::STORIES,
         quorum::STORIES,
         alerts::STORIES,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{ExecStatus, OcfCode, OpRecord, Operation};
+use model::{ExecStatus, OcfCode, OpRecord, Operation, WallTime};
 
 use super::{Effect, Ending, Executor, Level, Now, Outcome, Running, Token};
 
@@ -57,10 +57,8 @@ impl Executor {
             let recurring =
                 lane.recurring.get_mut(&name).filter(|r| r.job.call_id == running.job.call_id);
             let Some(recurring) = recurring else { return };
-            if let Some(former) = lane.history.recurring(&name)
-                && (former.status, former.rc) == (record.status, record.rc)
-            {
-                record.last_rc_change = former.last_rc_change;
+            if let Some(former) = lane.history.recurring(&name) {
+                record.last_rc_change = changed_at(former, &record);
             }
             recurring.runs += 1;
             recurring.pace.note(now.wall, record.exec_time_ms);
@@ -113,6 +111,21 @@ impl Executor {
             outcome.exit_reason.push_str(", and does not die");
             self.exited(now, token, outcome, out);
         }
+    }
+}
+
+/// Returns since when a recurring operation has had its present result.
+///
+/// All runs have one call id, so the scheduler orders their results by this time, in whole seconds. A new result is
+/// therefore at least a second later than the former one, also when it follows at once or the clock was set back.
+/// Otherwise a failure would count as older than the last success, and the resource would not be recovered.
+fn changed_at(former: &OpRecord, new: &OpRecord) -> WallTime {
+    if (former.status, former.rc) == (new.status, new.rc) {
+        former.last_rc_change
+    } else if former.call_id == new.call_id {
+        new.last_rc_change.max(WallTime::from_secs(former.last_rc_change.secs().saturating_add(1)))
+    } else {
+        new.last_rc_change
     }
 }
 

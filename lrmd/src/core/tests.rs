@@ -15,6 +15,8 @@ mod random;
 struct World {
     executor: Executor,
     at: u64,
+    /// What the wall clock showed at the beginning.
+    wall: WallTime,
     sequence: u64,
     out: Vec<Effect>,
 }
@@ -38,16 +40,20 @@ impl World {
             next_call: 1,
             repeat_failures: false,
         };
-        let mut world =
-            Self { executor: Executor::new(settings), at: 0, sequence: 0, out: Vec::new() };
+        let mut world = Self {
+            executor: Executor::new(settings),
+            at: 0,
+            wall: WallTime(1_000_000),
+            sequence: 0,
+            out: Vec::new(),
+        };
         world.event(Event::Connected);
         world.command(ExecutorCommand::Quorate { quorate: true });
         world
     }
 
     fn event(&mut self, event: Event) {
-        let wall = WallTime(1_000_000 + i64::try_from(self.at).unwrap());
-        self.executor.handle(Monotonic(self.at), wall, event, &mut self.out);
+        self.executor.handle(Monotonic(self.at), self.wall + self.at, event, &mut self.out);
     }
 
     fn command(&mut self, command: ExecutorCommand) {
@@ -294,6 +300,21 @@ fn a_recurring_result_is_told_when_it_changes() {
         told.extend(world.results().into_iter().map(|(_, r)| (r.rc, r.last_rc_change.0)));
     }
     assert_eq!(told, [(7, 1_004_000), (0, 1_008_000)]);
+}
+
+#[test]
+fn a_new_result_is_of_a_later_second_also_at_once_and_after_the_clock_was_set_back() {
+    let mut world = World::new();
+    world.done(op("a", "monitor", 200, "2:1:0:a"), 0);
+    let mut seconds = vec![world.results()[0].1.last_rc_change.secs()];
+    for (at, wall, rc) in [(200, 1_000_000, 7), (400, 1_000_000, 0), (9_000, 400_000, 7)] {
+        world.wall = WallTime(wall);
+        world.tick(at);
+        let token = world.one_spawn();
+        world.exit(token, rc);
+        seconds.extend(world.results().iter().map(|(_, record)| record.last_rc_change.secs()));
+    }
+    assert_eq!(seconds, [1_000, 1_001, 1_002, 1_003]);
 }
 
 #[test]

@@ -1,0 +1,23 @@
+//! Resources that fail while their node is well.
+
+use crate::world::{Told, World};
+
+pub(crate) const STORIES: &[(&str, fn() -> Told)] =
+    &[("a_failure_in_the_second_of_the_first_monitor_is_recovered", || {
+        World::tell_formed(2, 1, fails_at_once)
+    })];
+
+/// The results of one monitor have the same call id, and their times are in whole seconds.
+fn fails_at_once(world: &mut World) -> Told {
+    // `pcs` takes no interval below a second
+    let one = r#"<primitive id="one" class="ocf" provider="test" type="journal"><operations>
+        <op id="often" name="monitor" interval="100ms"/></operations></primitive>"#;
+    world.does(0, &format!("cibadmin --create --scope resources --xml-text '{one}'"))?;
+    for starts in 1..=4 {
+        world.wait("another start", || Ok(world.journal.count("one", "start end")? == starts))?;
+        let home = world.started(0, "one")?;
+        world.until_idle(0)?;
+        world.does(home, "rm /run/test-one")?;
+    }
+    Ok(())
+}
