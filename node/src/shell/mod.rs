@@ -20,6 +20,7 @@ mod run;
 pub mod scheduler;
 mod showing;
 mod start;
+mod ticks;
 mod tools;
 mod troubles;
 mod trust;

@@ -31,12 +31,10 @@ use super::peers::{PeerInput, Peers};
 use super::reload::{Asked, Reread, Rereads};
 use super::scheduler::{Answer, Scheduler};
 use super::showing::Showing;
+use super::ticks::Ticks;
 use super::tools::ToolInput;
 use super::troubles::{self, Troubles};
 use super::vouching::Vouching;
-
-/// Time is told to the core this often: raft's unit is 20 ms, deadlines are no finer.
-const TICK: Duration = Duration::from_millis(10);
 
 /// Inputs of one kind that are taken before the others get their turn.
 const TURN: usize = 64;
@@ -61,6 +59,7 @@ pub(super) enum End {
 pub(super) struct Daemon {
     pub(super) core: NodeCore,
     pub(super) began: Instant,
+    pub(super) ticks: Ticks,
     pub(super) heartbeats: Heartbeats,
     pub(super) peers: Peers,
     pub(super) peer_inputs: mpsc::Receiver<PeerInput>,
@@ -159,15 +158,19 @@ impl Daemon {
     pub(super) async fn run(mut self, first: Vec<Output>) -> std::io::Result<End> {
         let mut terminate = signal(SignalKind::terminate())?;
         let mut interrupt = signal(SignalKind::interrupt())?;
-        let mut ticks = tokio::time::interval(TICK);
-        ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        let mut tick = std::pin::pin!(tokio::time::sleep(Duration::ZERO));
         self.carry_out(first);
         let in_order = loop {
             if let Some(in_order) = self.leaving {
                 break in_order;
             }
+            let due = (self.began + self.ticks.due()).into();
+            if tick.deadline() != due {
+                tick.as_mut().reset(due);
+            }
             tokio::select! {
-                _ = ticks.tick() => {
+                () = &mut tick => {
+                    self.ticks.ticked(self.began.elapsed());
                     self.step(Input::Tick);
                     self.tell_troubles();
                     let now = self.began.elapsed();
@@ -246,7 +249,10 @@ impl Daemon {
     fn step(&mut self, input: Input) {
         let mut out = Vec::new();
         let now = self.now();
+        let since_start = Duration::from_millis(now.monotonic.0);
+        self.ticks.took(since_start, &input);
         self.core.handle(now, input, &mut out);
+        self.ticks.gave(since_start, &out);
         self.carry_out(out);
     }
 

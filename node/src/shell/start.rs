@@ -49,6 +49,7 @@ use super::reload::Rereads;
 use super::run::{Daemon, End, scheduler_task};
 use super::scheduler::Scheduler;
 use super::showing::Showing;
+use super::ticks::Ticks;
 use super::tools;
 use super::troubles::Troubles;
 use super::trust::Trust;
@@ -319,6 +320,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         birth,
         rereads: Rereads::new(paths.corosync_conf()),
         leaving: None,
+        ticks: Ticks::default(),
     };
     Ok(Started { daemon, first, papers: papers.thread, lock })
 }

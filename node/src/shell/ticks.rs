@@ -1,0 +1,83 @@
+//! When the core is told the time: often while something is under way, seldom on an idle node.
+
+use std::time::Duration;
+
+use crate::core::message::PeerMessage;
+use crate::core::{Input, Output};
+
+/// The pause while something is under way: the shortest waits of the core are a few milliseconds.
+const BUSY_PAUSE: Duration = Duration::from_millis(10);
+
+/// The pause otherwise. The log sends its heartbeats every 100 ms, and takes a longer pause for a standstill.
+const IDLE_PAUSE: Duration = Duration::from_millis(40);
+
+/// So long after the last work the node counts as busy. A wait that is longer may end an idle pause late.
+const BUSY_FOR: Duration = Duration::from_secs(1);
+
+/// The times of ticks, as time since the start.
+#[derive(Debug, Default)]
+pub(super) struct Ticks {
+    last: Duration,
+    last_work: Duration,
+}
+
+impl Ticks {
+    /// Returns when the next tick is due.
+    pub(super) fn due(&self) -> Duration {
+        let is_busy = self.last < self.last_work + BUSY_FOR;
+        self.last + if is_busy { BUSY_PAUSE } else { IDLE_PAUSE }
+    }
+
+    /// Notes a tick.
+    pub(super) fn ticked(&mut self, now: Duration) {
+        self.last = now;
+    }
+
+    /// Notes an input of the core, which may begin a short wait there.
+    pub(super) fn took(&mut self, now: Duration, input: &Input) {
+        if !matches!(input, Input::Tick | Input::Peer { message: PeerMessage::Raft(_), .. }) {
+            self.last_work = now;
+        }
+    }
+
+    /// Notes what the core wants done. An idle one only sends and answers the heartbeats of the log.
+    pub(super) fn gave(&mut self, now: Duration, outputs: &[Output]) {
+        let is_of_log =
+            |output| matches!(output, &Output::Send { message: PeerMessage::Raft(_), .. });
+        if !outputs.iter().all(is_of_log) {
+            self.last_work = now;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::NodeId;
+
+    use super::*;
+
+    #[test]
+    fn work_brings_the_next_tick_forward_and_heartbeats_of_the_log_do_not() {
+        let at = Duration::from_millis;
+        let heartbeat = || PeerMessage::Raft(Vec::new());
+        let mut ticks = Ticks::default();
+        assert_eq!(ticks.due(), at(10), "a daemon that starts is busy");
+        ticks.ticked(at(5_000));
+        ticks.took(at(5_001), &Input::Tick);
+        ticks.took(at(5_002), &Input::Peer { from: NodeId(2), message: heartbeat() });
+        ticks.gave(
+            at(5_002),
+            &[Output::Send { to: NodeId(2), message: heartbeat(), snapshot: false }],
+        );
+        assert_eq!(ticks.due(), at(5_040));
+
+        ticks.took(at(5_003), &Input::PeerDown(NodeId(2)));
+        assert_eq!(ticks.due(), at(5_010));
+        ticks.ticked(at(6_000));
+        assert_eq!(ticks.due(), at(6_010));
+        ticks.ticked(at(6_010));
+        assert_eq!(ticks.due(), at(6_050));
+        ticks.gave(at(6_011), &[Output::Reload]);
+        assert_eq!(ticks.due(), at(6_020));
+    }
+}
