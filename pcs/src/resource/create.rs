@@ -252,7 +252,8 @@ fn check_parameters(
     check_unique(env, agent, metadata, parameters, &request.id, request.force);
     if !env.has_errors() {
         let strict = request.agent_validation;
-        env.run_agent_validation(Subject::New, agent, &request.parameters, strict, request.force);
+        let validation = env.validation(agent, &request.parameters);
+        env.report_validation(Subject::New, agent, validation, strict, request.force);
     }
 }
 

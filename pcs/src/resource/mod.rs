@@ -134,17 +134,17 @@ impl Environment<'_> {
         found
     }
 
-    /// Has an agent look at parameters, and tells what it says: with `strict` an objection is an error which `force`
-    /// overrides, else all is a warning.
-    pub(crate) fn run_agent_validation(
+    /// Tells what an agent says of parameters: with `strict` an objection is an error which `force` overrides, else all
+    /// is a warning.
+    pub(crate) fn report_validation(
         &mut self,
         subject: Subject,
         agent: &AgentName,
-        parameters: &[(String, String)],
+        validation: Option<Validation>,
         strict: bool,
         force: bool,
     ) {
-        let Some(validation) = self.validation(agent, parameters) else { return };
+        let Some(validation) = validation else { return };
         let Validation { valid, is_installed, output } = validation;
         if valid && output.is_empty() {
             return;
@@ -167,22 +167,19 @@ impl Environment<'_> {
     }
 
     /// Asks an agent about parameters; nothing when nobody can ask it.
-    fn validation(&self, agent: &AgentName, parameters: &[(String, String)]) -> Option<Validation> {
-        // the cluster connects to remote nodes by itself; their agent only describes that
-        self.agents.validate(agent, parameters).filter(|_| !agent.is_remote())
-    }
-
-    /// Returns what an agent says against parameters; nothing when they are good, when this host lacks what
-    /// our own agent needs, or when nobody can ask it.
-    pub(crate) fn agent_objections(
+    pub(crate) fn validation(
         &self,
         agent: &AgentName,
         parameters: &[(String, String)],
-    ) -> Option<Vec<String>> {
-        let validation = self.validation(agent, parameters)?;
-        let counts = validation.is_installed || !is_ours(agent);
-        (!validation.valid && counts).then_some(validation.output)
+    ) -> Option<Validation> {
+        // the cluster connects to remote nodes by itself; their agent only describes that
+        self.agents.validate(agent, parameters).filter(|_| !agent.is_remote())
     }
+}
+
+/// Tells whether an agent objects to parameters. It does not when only this host lacks what our own agent needs.
+pub(crate) fn objects(agent: &AgentName, validation: &Validation) -> bool {
+    !validation.valid && (validation.is_installed || !is_ours(agent))
 }
 
 /// Fails because a resource is not there.

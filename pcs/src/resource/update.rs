@@ -122,13 +122,16 @@ fn check_parameters(
         return;
     }
     // what was wrong before is not the fault of this change, and must not be in its way
-    match env.agent_objections(agent, &before) {
-        Some(output) => env.warn(Message::MisconfiguredBefore { output }),
-        None => {
-            let (strict, force) = (request.agent_validation, request.force);
-            env.run_agent_validation(Subject::Existing, agent, &after, strict, force);
+    let validation = match env.validation(agent, &before) {
+        Some(former) if super::objects(agent, &former) => {
+            return env.warn(Message::MisconfiguredBefore { output: former.output });
         }
-    }
+        // an agent takes longer than the rest of the command
+        former if after == before => former,
+        Some(_) | None => env.validation(agent, &after),
+    };
+    let (strict, force) = (request.agent_validation, request.force);
+    env.report_validation(Subject::Existing, agent, validation, strict, force);
 }
 
 fn operations_of<'a>(cib: &'a Element, id: &str) -> Vec<&'a Element> {
@@ -506,6 +509,7 @@ mod tests {
     #[derive(Debug)]
     struct Host {
         is_installed: bool,
+        asked: std::cell::Cell<u32>,
     }
 
     impl AgentSource for Host {
@@ -515,20 +519,34 @@ mod tests {
             Ok(AgentMetadata { parameters, ..AgentMetadata::default() })
         }
         fn validate(&self, _: &AgentName, _: &[(String, String)]) -> Option<Validation> {
+            self.asked.set(self.asked.get() + 1);
             let output = vec!["no".to_owned()];
             Some(Validation { valid: false, is_installed: self.is_installed, output })
         }
     }
 
+    const DOCUMENT: &str = r#"<cib><configuration><resources><primitive id="web" class="ocf" provider="systole"
+        type="director"/></resources></configuration></cib>"#;
+
+    #[test]
+    fn an_agent_is_asked_once_where_no_parameter_changes() {
+        let changed = vec![("scheduler".to_owned(), "sed".to_owned())];
+        for (parameters, times) in [(Vec::new(), 1), (changed, 2)] {
+            let host = Host { is_installed: false, asked: 0.into() };
+            let mut env = Environment::new(cib::parse(DOCUMENT).unwrap(), &host, true);
+            let request = Request { id: "web".to_owned(), parameters, ..Request::default() };
+            update(&mut env, &request).unwrap();
+            assert_eq!(host.asked.get(), times);
+        }
+    }
+
     #[test]
     fn what_a_host_lacks_does_not_make_a_resource_misconfigured() {
-        let document = r#"<cib><configuration><resources><primitive id="web" class="ocf" provider="systole"
-            type="director"/></resources></configuration></cib>"#;
         let parameters = vec![("scheduler".to_owned(), "sed".to_owned())];
         let request = Request { id: "web".to_owned(), parameters, ..Request::default() };
         for is_installed in [false, true] {
-            let host = Host { is_installed };
-            let mut env = Environment::new(cib::parse(document).unwrap(), &host, true);
+            let host = Host { is_installed, asked: 0.into() };
+            let mut env = Environment::new(cib::parse(DOCUMENT).unwrap(), &host, true);
             update(&mut env, &request).unwrap();
             let said = format!("{:?}", env.reports);
             assert_eq!(said.contains("MisconfiguredBefore"), is_installed, "{said}");
