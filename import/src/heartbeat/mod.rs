@@ -156,3 +156,13 @@ fn prefer(group: &str, node: &str, plan: &mut Plan) {
             .option(node, PREFERENCE.to_string()),
     );
 }
+
+/// Prefers that node for the promoted instance of a clone.
+fn prefer_promotion(clone: &str, node: &str, plan: &mut Plan) {
+    plan.run(
+        Command::new("constraint location")
+            .words([clone, "rule", "role=Promoted"])
+            .option("score", PREFERENCE.to_string())
+            .word(format!("#uname eq {node}")),
+    );
+}

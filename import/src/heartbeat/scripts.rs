@@ -1,7 +1,7 @@
 //! What the scripts of haresources become.
 
 use super::haresources::{Group, Resource};
-use super::prefer;
+use super::{prefer, prefer_promotion};
 use crate::File;
 use crate::plan::{Command, Kind, Plan};
 use crate::service::{self, Address, MONITOR, Mail, is_ip, prefix};
@@ -76,6 +76,9 @@ pub(super) fn create(line: &Group, around: &mut Around<'_>, plan: &mut Plan) -> 
         }
     }
     if !has_members {
+        for clone in promoted.iter().filter(|_| !line.node.is_empty()) {
+            prefer_promotion(clone, &line.node, plan);
+        }
         return promoted.pop();
     }
     for clone in &promoted {
