@@ -26,11 +26,13 @@ const LOOKS: &[(&str, &str)] = &[
     ("pcs_property_same", "pcs property set maintenance-mode=false"),
 ];
 
-/// What changes the configuration, in an order that ends where it began.
+/// What changes the configuration or needs such a change, in an order that ends where it began.
 const CHANGES: &[(&str, &str)] = &[
     ("pcs_property_set", "pcs property set cluster-recheck-interval=10min"),
     ("pcs_property_unset", "pcs property unset cluster-recheck-interval"),
     ("pcs_resource_create", "pcs resource create bench ocf:heartbeat:Dummy"),
+    // all nodes are equally good for it, so where all others run decides
+    ("pcs_resource_explain_tie", "pcs resource explain bench"),
     ("pcs_resource_update", "pcs resource update bench op monitor interval=31s"),
     ("pcs_constraint_location", "pcs constraint location bench prefers NODE=50"),
     ("pcs_constraint_delete", "pcs constraint delete location-bench-NODE-50"),
