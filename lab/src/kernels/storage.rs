@@ -87,6 +87,9 @@ const CREATE: [&str; 12] = [
 /// Succeeds when the volumes, the file system, the address and the database run.
 const ALL_RUN: &str = "[ $(pcs status resources | grep -c Started) = 4 ]";
 
+/// Succeeds when both disks are up to date.
+const REPLICATES: &str = "grep -q 'cs:Connected.*ds:UpToDate/UpToDate' /proc/drbd";
+
 /// Writes one row after the other, and notes each one that the database has acknowledged.
 const WRITE: &str = r#"
 cat > /root/write.sh <<'END'
@@ -143,6 +146,7 @@ pub fn tell(system: &Path, package: &Path, failovers: u32) -> Result<(), LabErro
         must(&mut hosts[0], line)?;
     }
     until(&mut hosts[0], ALL_RUN)?;
+    recover_from_failures(&mut hosts)?;
     must(&mut client, WRITE)?;
     out("a client writes to the database; its host loses the power again and again");
     let mut longest = Duration::ZERO;
@@ -162,6 +166,27 @@ pub fn tell(system: &Path, package: &Path, failovers: u32) -> Result<(), LabErro
     if lost == "0" { Ok(()) } else { Err(LabError::Journal(line)) }
 }
 
+/// Takes the second disk down and deactivates the volumes by hand; their monitors must notice it.
+fn recover_from_failures(hosts: &mut [KernelHost]) -> Result<(), LabError> {
+    let has_failed = |id: &str| format!("pcs resource failcount show {id} | grep -q ^Failcounts");
+    let home = home(hosts)?;
+    must(&mut hosts[1 - home], "drbdadm down data")?;
+    let home = &mut hosts[home];
+    until(home, &has_failed("data"))?;
+    until(home, REPLICATES)?;
+    out("  DRBD was taken down on one host, and replicates again");
+    // a volume cannot be deactivated while it is mounted
+    must(home, "pcs resource disable files --wait=600")?;
+    must(home, "vgchange -an vol")?;
+    until(home, &has_failed("volumes"))?;
+    until(home, "lvs --noheadings -o lv_active vol | grep -q active")?;
+    out("  the volumes were deactivated, and are active again");
+    for line in ["pcs resource enable files", "pcs resource cleanup", "pcs status wait"] {
+        must(home, line)?;
+    }
+    until(home, ALL_RUN)
+}
+
 /// Takes the power from the host with the database, and returns how long no row was written.
 fn fail_over(hosts: &mut [KernelHost], client: &mut KernelHost) -> Result<Duration, LabError> {
     let home = home(hosts)?;
@@ -176,7 +201,7 @@ fn fail_over(hosts: &mut [KernelHost], client: &mut KernelHost) -> Result<Durati
     let outage = began.elapsed();
     hosts[home].switch_on()?;
     hosts[home].wait_for_boot(former.as_deref())?;
-    until(&mut hosts[next], "grep -q 'cs:Connected.*ds:UpToDate/UpToDate' /proc/drbd")?;
+    until(&mut hosts[next], REPLICATES)?;
     until(&mut hosts[next], "pcs status nodes | grep -q ' Online: ser1 ser2'")?;
     until(&mut hosts[next], ALL_RUN)?;
     Ok(outage)
