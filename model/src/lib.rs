@@ -16,6 +16,7 @@ pub mod interval;
 mod nearest;
 pub mod operation;
 pub mod paths;
+pub mod safeguard;
 pub mod score;
 pub mod secret;
 pub mod time;
@@ -34,6 +35,7 @@ pub use operation::{
     AgentSpec, ExecutorCommand, ExecutorPolicy, ExecutorReport, OpRecord, Operation,
 };
 pub use paths::Paths;
+pub use safeguard::Safeguard;
 pub use score::{Score, leading_number};
 pub use secret::is_secret;
 pub use time::{Monotonic, WallTime};
