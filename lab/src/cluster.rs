@@ -100,7 +100,8 @@ impl Cluster {
         Ok(cluster)
     }
 
-    fn start_daemon(&mut self, number: usize) -> Result<(), LabError> {
+    /// Starts pcsd on a host that has booted, and waits until it listens.
+    pub(crate) fn start_daemon(&mut self, number: usize) -> Result<(), LabError> {
         let host = &self.lab.hosts()[number];
         let hidden = INSTALLED_AGENTS.iter().filter(|_| self.plan.own_agents);
         for directory in hidden.filter(|directory| Path::new(directory).exists()) {
@@ -289,10 +290,13 @@ impl Cluster {
 
     /// Returns a file of a host's disk or log directory in the lab.
     pub fn log(&self, number: usize) -> String {
+        fs::read_to_string(self.log_path(number)).unwrap_or_default()
+    }
+
+    /// Returns the path of a host's pacemaker.log, as seen from outside the host.
+    pub(crate) fn log_path(&self, number: usize) -> PathBuf {
         let host = &self.lab.hosts()[number];
-        let log =
-            self.lab.directory().join(host.name()).join("own-var-log-pacemaker/pacemaker.log");
-        fs::read_to_string(log).unwrap_or_default()
+        self.lab.directory().join(host.name()).join("own-var-log-pacemaker/pacemaker.log")
     }
 }
 
@@ -317,7 +321,7 @@ fn expect(said: &Said, line: &str) -> Result<(), LabError> {
 }
 
 /// Counts the names behind ` Online:` in the first part of `pcs status nodes`.
-fn online(text: &str) -> usize {
+pub(crate) fn online(text: &str) -> usize {
     text.lines()
         .find_map(|line| line.trim().strip_prefix("Online:"))
         .map_or(0, |names| names.split_whitespace().count())

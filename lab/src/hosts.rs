@@ -407,6 +407,9 @@ impl Host {
     /// /proc could not be read, or a link could not be mended.
     pub fn resume(&self) -> Result<(), LabError> {
         self.signal_all(Signal::SIGCONT)?;
+        if let Some(running) = &self.running {
+            continue_enterers(running.init);
+        }
         for link in 0..self.plan.addresses.len() {
             self.mend(link)?;
         }

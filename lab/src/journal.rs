@@ -19,9 +19,11 @@ note() { echo "$(hostname) $OCF_RESOURCE_INSTANCE $1 $2" >> "$journal"; }
 state="/run/test-$OCF_RESOURCE_INSTANCE"
 case "$1" in
 meta-data)
-    cat <<'END'
+    name=${0##*/} roles=
+    [ "$name" = journal ] || roles='<action name="promote" timeout="60s"/><action name="demote" timeout="60s"/>'
+    cat <<END
 <?xml version="1.0"?>
-<resource-agent name="journal" version="1.0">
+<resource-agent name="$name" version="1.0">
   <version>1.1</version>
   <longdesc lang="en">Keeps a journal of what is done to it.</longdesc>
   <shortdesc lang="en">Journal</shortdesc>
@@ -36,7 +38,7 @@ meta-data)
       <shortdesc lang="en">Failing stop</shortdesc><content type="string" default=""/></parameter>
   </parameters>
   <actions>
-    <action name="start" timeout="60s"/><action name="stop" timeout="60s"/>
+    <action name="start" timeout="60s"/><action name="stop" timeout="60s"/>$roles
     <action name="monitor" timeout="20s" interval="10s" depth="0"/>
     <action name="meta-data" timeout="5s"/><action name="validate-all" timeout="5s"/>
   </actions>
@@ -51,7 +53,9 @@ slow() {
 case "$1" in
 start) note start begin; slow "$OCF_RESKEY_start_time"; : > "$state"; note start end;;
 stop) note stop begin; [ -z "$OCF_RESKEY_stop_fails" ] || exit 1; slow "$OCF_RESKEY_stop_time"; rm -f "$state"; note stop end;;
-monitor) [ -e "$state" ] || exit 7;;
+promote) [ -e "$state" ] || exit 7; note promote begin; slow "$OCF_RESKEY_start_time"; [ -e "$state" ] || exit 7; echo promoted > "$state"; note promote end;;
+demote) note demote begin; slow "$OCF_RESKEY_stop_time"; [ ! -e "$state" ] || : > "$state"; note demote end;;
+monitor) [ -e "$state" ] || exit 7; [ ! -s "$state" ] || exit 8;;
 validate-all) ;;
 *) exit 3;;
 esac
@@ -67,6 +71,13 @@ pub struct Entry {
     pub resource: String,
     /// `start begin`, `stop end`, …
     pub what: String,
+}
+
+impl Entry {
+    pub(crate) fn parse(line: &str) -> Option<Self> {
+        let mut words = line.splitn(3, ' ').map(str::to_owned);
+        Some(Self { host: words.next()?, resource: words.next()?, what: words.next()? })
+    }
 }
 
 /// What the test agent was told to do, on every host, in the order it happened.
@@ -89,6 +100,17 @@ impl Journal {
         Ok(Self { path })
     }
 
+    /// Installs the same agent as `ocf:test:roles`, which also advertises `promote` and `demote`.
+    pub(crate) fn install_promotable(&self) -> Result<(), LabError> {
+        // the directory exists only in this lab's overlay
+        std::os::unix::fs::symlink("journal", Path::new(AGENTS).join("test/roles"))
+            .map_err(io_error("install the agent ocf:test:roles"))
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.path
+    }
+
     /// Notes that a host lost its power: nothing runs there any more.
     ///
     /// # Errors
@@ -96,7 +118,8 @@ impl Journal {
     pub fn lost(&self, host: &str) -> Result<(), LabError> {
         use std::io::Write as _;
         let file = fs::OpenOptions::new().append(true).open(&self.path);
-        file.and_then(|mut file| writeln!(file, "{host} * lost end"))
+        // one write, so that no other line gets into the middle
+        file.and_then(|mut file| file.write_all(format!("{host} * lost end\n").as_bytes()))
             .map_err(io_error("write the journal"))
     }
 
@@ -130,11 +153,7 @@ impl Journal {
     /// The journal could not be read or written, or shows what must not be.
     pub fn entries(&self) -> Result<Vec<Entry>, LabError> {
         let text = fs::read_to_string(&self.path).map_err(io_error("read the journal"))?;
-        let entry = |line: &str| {
-            let mut words = line.splitn(3, ' ').map(str::to_owned);
-            Some(Entry { host: words.next()?, resource: words.next()?, what: words.next()? })
-        };
-        Ok(text.lines().filter_map(entry).collect())
+        Ok(text.lines().filter_map(Entry::parse).collect())
     }
 
     /// Returns what was done to a resource, as `HOST: ACTION begin|end`.
@@ -211,12 +230,8 @@ fn check_never_twice(entries: &[Entry]) -> Result<(), LabError> {
 /// # Errors
 /// The journal could not be read or written, or shows what must not be.
 pub fn check_the_check() -> Result<(), LabError> {
-    let entry = |text: &str| {
-        let mut words = text.splitn(3, ' ').map(str::to_owned);
-        let mut word = || words.next().unwrap_or_default();
-        Entry { host: word(), resource: word(), what: word() }
-    };
-    let entries = |lines: &[&str]| lines.iter().map(|line| entry(line)).collect::<Vec<_>>();
+    let entries =
+        |lines: &[&str]| lines.iter().copied().filter_map(Entry::parse).collect::<Vec<_>>();
     let began = ["ser1 a start begin", "ser1 a start end"];
     let elsewhere = ["ser2 a start begin"];
     let stopped = ["ser1 a stop begin", "ser1 a stop end"];

@@ -8,7 +8,6 @@ mod arguments;
 mod balancer_demo;
 pub mod bench;
 pub mod chaos;
-mod chaos_faults;
 pub mod cluster;
 pub mod demo;
 mod demo_events;

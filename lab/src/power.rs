@@ -5,6 +5,7 @@
 //! at once, as in [`crate::Host::crash`].
 
 use std::fs;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
@@ -56,6 +57,9 @@ metadata)
 END
     exit 0;;
 esac
+case "$action" in
+off | reboot) [ ! -e "$switch/journal" ] || echo "$(hostname) ${target:--} fence begin" >> "$switch/journal";;
+esac
 if [ -e "$switch/broken" ]; then
     echo "Failed: the power switch does not answer" >&2
     exit 1
@@ -68,8 +72,9 @@ case "$action" in
 list) ls "$switch/hosts";;
 off | reboot)
     [ ! -e "$switch/slow" ] || sleep "$(cat "$switch/slow")"
-    request=$(hostname)-$$
-    echo "$target" > "$switch/new-$request"
+    # process numbers repeat after a reboot
+    request=$(cat /proc/sys/kernel/random/uuid)
+    printf '%s\n' "$target" "$(hostname)" > "$switch/new-$request"
     mv "$switch/new-$request" "$switch/requests/$request"
     while [ ! -e "$switch/done/$request" ]; do sleep 0.005; done
     echo "Success: $target has no power";;
@@ -126,6 +131,21 @@ impl PowerSwitch {
     pub fn slow_down(&self, time: Duration) -> std::io::Result<()> {
         fs::write(self.directory.join("slow"), format!("{}\n", time.as_secs_f64()))
     }
+
+    /// Makes the switch act this long after it has accepted a request, even if the agent has ended by then.
+    pub(crate) fn act_late(&self, delay: Duration) -> std::io::Result<()> {
+        fs::write(self.directory.join("late"), delay.as_millis().to_string())
+    }
+
+    /// Appends `HOST TARGET fence begin` to a journal for each call of the agent, and `… end` when the switch acts.
+    pub(crate) fn record_in(&self, journal: &Path) -> std::io::Result<()> {
+        std::os::unix::fs::symlink(journal, self.directory.join("journal"))
+    }
+
+    /// Tells whether the switch has accepted a request that it has not carried out yet.
+    pub(crate) fn is_busy(&self) -> bool {
+        fs::read_dir(self.directory.join("requests")).is_ok_and(|mut all| all.next().is_some())
+    }
 }
 
 impl Drop for PowerSwitch {
@@ -172,12 +192,24 @@ pub(crate) fn disconnect(lab: &Path, host: &str) {
     }
 }
 
+/// Tells whether a request has waited for the delay of [`PowerSwitch::act_late`].
+fn is_due(directory: &Path, request: &fs::DirEntry) -> bool {
+    let delay = fs::read_to_string(directory.join("late")).ok().and_then(|ms| ms.parse().ok());
+    let accepted = request.metadata().and_then(|file| file.modified());
+    let age = accepted.ok().and_then(|time| time.elapsed().ok()).unwrap_or_default();
+    delay.is_none_or(|ms| age >= Duration::from_millis(ms))
+}
+
 /// Does what agents ask for.
 fn serve(directory: &Path, note: &impl Fn(&str)) {
     let Ok(requests) = fs::read_dir(directory.join("requests")) else { return };
     for request in requests.flatten() {
-        let host = fs::read_to_string(request.path()).unwrap_or_default();
-        let host = host.trim();
+        if !is_due(directory, &request) {
+            continue;
+        }
+        let text = fs::read_to_string(request.path()).unwrap_or_default();
+        let mut lines = text.lines();
+        let (host, by) = (lines.next().unwrap_or_default(), lines.next().unwrap_or_default());
         let known = fs::read_to_string(directory.join("hosts").join(host)).unwrap_or_default();
         let mut words = known.split_whitespace();
         if let Some(init) = words.next().and_then(|init| init.parse().ok()) {
@@ -189,6 +221,10 @@ fn serve(directory: &Path, note: &impl Fn(&str)) {
             let _forgotten = fs::write(directory.join("hosts").join(host), "");
         }
         note(host);
+        if let Ok(mut journal) = fs::OpenOptions::new().append(true).open(directory.join("journal"))
+        {
+            let _recorded = journal.write_all(format!("{by} {host} fence end\n").as_bytes());
+        }
         let _taken = fs::remove_file(request.path());
         let _told = fs::write(directory.join("done").join(request.file_name()), "");
     }
