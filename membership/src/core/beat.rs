@@ -12,6 +12,18 @@ const NAME_BYTES_MAX: usize = 64;
 /// Largest heartbeat in bytes: it must fit a packet of IPv6's smallest MTU (1,280).
 pub const HEARTBEAT_BYTES_MAX: usize = 1_200;
 
+/// The longest time between two heartbeats in milliseconds. Versions that do not announce their interval
+/// use this one with every token.
+pub const HEARTBEAT_INTERVAL_MS_MAX: u64 = 100;
+
+/// The shortest time between two heartbeats in milliseconds.
+const HEARTBEAT_INTERVAL_MS_MIN: u64 = 10;
+
+/// Returns the time between two heartbeats in milliseconds: a token holds at least ten of them.
+pub fn heartbeat_interval_ms(token_ms: u64) -> u64 {
+    (token_ms / 10).clamp(HEARTBEAT_INTERVAL_MS_MIN, HEARTBEAT_INTERVAL_MS_MAX)
+}
+
 /// One heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Heartbeat {
@@ -25,6 +37,8 @@ pub struct Heartbeat {
     pub sequence: u64,
     /// Silence it must be allowed, in milliseconds.
     pub token_ms: u32,
+    /// The time between its heartbeats in milliseconds.
+    pub interval_ms: u64,
     /// It leaves in order.
     pub leaving: bool,
     /// `config_version` of its corosync.conf.
@@ -101,6 +115,8 @@ pub struct ContactReport {
     pub echo: u64,
     /// The sender hears it, knows to be heard by it, and takes it.
     pub mutual: bool,
+    /// The contact is mutual, but the node's last three heartbeats are missing.
+    pub overdue: bool,
 }
 
 /// Bytes that are no heartbeat.
@@ -129,6 +145,11 @@ const HAS_TIE: u8 = 16;
 /// Flags behind the contacts; without any the byte is left out, as older versions have it.
 const HAS_NAME: u8 = 1;
 const TO_UNLISTED: u8 = 2;
+const HAS_INTERVAL: u8 = 4;
+
+/// States of a contact. Older versions read every value but 0 as mutual.
+const MUTUAL: u8 = 1;
+const MUTUAL_OVERDUE: u8 = 3;
 
 impl Heartbeat {
     /// Returns what `node` under `incarnation` would find about itself.
@@ -139,6 +160,11 @@ impl Heartbeat {
     /// Tells whether the sender says that it and `node` hear each other.
     pub fn is_mutual_with(&self, node: NodeId) -> bool {
         self.contacts.iter().any(|contact| contact.node == node && contact.mutual)
+    }
+
+    /// Returns `true` if the sender and `node` hear each other, and the heartbeats of `node` arrive on time.
+    pub fn hears_on_time(&self, node: NodeId) -> bool {
+        self.contacts.iter().any(|c| c.node == node && c.mutual && !c.overdue)
     }
 
     /// Appends the heartbeat's bytes to `out`.
@@ -187,18 +213,27 @@ impl Heartbeat {
             out.extend_from_slice(&contact.incarnation.0.to_be_bytes());
             out.extend_from_slice(&contact.challenge.to_be_bytes());
             out.extend_from_slice(&contact.echo.to_be_bytes());
-            out.push(contact.mutual.into());
+            out.push(match (contact.mutual, contact.overdue) {
+                (false, _) => 0,
+                (true, false) => MUTUAL,
+                (true, true) => MUTUAL_OVERDUE,
+            });
         }
         let name = self.name.as_ref().map(|name| name.as_str().as_bytes());
         let name = name.filter(|name| name.len() <= NAME_BYTES_MAX);
         let named = if name.is_some() { HAS_NAME } else { 0 };
-        let flags = named | if self.to_unlisted { TO_UNLISTED } else { 0 };
+        let has_interval = self.interval_ms != HEARTBEAT_INTERVAL_MS_MAX;
+        let interval = if has_interval { HAS_INTERVAL } else { 0 };
+        let flags = named | interval | if self.to_unlisted { TO_UNLISTED } else { 0 };
         if flags != 0 {
             out.push(flags);
         }
         if let Some(name) = name {
             put_var(out, name.len() as u64);
             out.extend_from_slice(name);
+        }
+        if has_interval {
+            put_var(out, self.interval_ms);
         }
     }
 
@@ -248,23 +283,22 @@ impl Heartbeat {
                 let count = from.count(2 * NODES_MAX)?;
                 let mut contacts = Vec::with_capacity(count);
                 for _ in 0..count {
-                    contacts.push(ContactReport {
-                        node: from.node()?,
-                        incarnation: Incarnation(from.fixed()?),
-                        challenge: from.fixed()?,
-                        echo: from.fixed()?,
-                        mutual: from.byte()? != 0,
-                    });
+                    contacts.push(from.contact()?);
                 }
                 contacts
             },
             name: None,
             to_unlisted: false,
+            interval_ms: HEARTBEAT_INTERVAL_MS_MAX,
         };
         let more = if from.0.is_empty() { 0 } else { from.byte()? };
         heartbeat.to_unlisted = more & TO_UNLISTED != 0;
         if more & HAS_NAME != 0 {
             heartbeat.name = Some(from.name()?);
+        }
+        if more & HAS_INTERVAL != 0 {
+            heartbeat.interval_ms =
+                from.var()?.clamp(HEARTBEAT_INTERVAL_MS_MIN, HEARTBEAT_INTERVAL_MS_MAX);
         }
         Ok(heartbeat)
     }
@@ -337,6 +371,13 @@ impl Reader<'_> {
         std::str::from_utf8(name).map(NodeName::new).map_err(|_| DecodeError::NoName)
     }
 
+    fn contact(&mut self) -> Result<ContactReport, DecodeError> {
+        let (node, incarnation) = (self.node()?, Incarnation(self.fixed()?));
+        let (challenge, echo, state) = (self.fixed()?, self.fixed()?, self.byte()?);
+        let (mutual, overdue) = (state != 0, state == MUTUAL_OVERDUE);
+        Ok(ContactReport { node, incarnation, challenge, echo, mutual, overdue })
+    }
+
     fn nodes(&mut self) -> Result<Vec<NodeId>, DecodeError> {
         let count = self.count(NODES_MAX)?;
         (0..count).map(|_| self.node()).collect()
@@ -355,6 +396,7 @@ mod tests {
             incarnation: Incarnation(u64::MAX),
             sequence: u64::MAX,
             token_ms: 1000,
+            interval_ms: 100,
             leaving: true,
             conf_version: 7,
             conf_digest: 9,
@@ -378,6 +420,7 @@ mod tests {
                     challenge: 4,
                     echo: 5,
                     mutual: node.0 % 2 == 0,
+                    overdue: node.0 == 2,
                 })
                 .collect(),
             name: None,
@@ -401,6 +444,7 @@ mod tests {
         beat.name = Some("host.example.org".into());
         assert_eq!(Heartbeat::decode(&bytes(&beat)), Ok(beat.clone()));
         beat.to_unlisted = true;
+        beat.interval_ms = 15;
         assert_eq!(Heartbeat::decode(&bytes(&beat)), Ok(beat));
     }
 
@@ -408,7 +452,7 @@ mod tests {
     fn the_largest_cluster_fits_one_packet() {
         let size = |nodes| {
             let name = Some("n".repeat(NAME_BYTES_MAX).into());
-            bytes(&Heartbeat { name, ..heartbeat(nodes) }).len()
+            bytes(&Heartbeat { name, interval_ms: 15, ..heartbeat(nodes) }).len()
         };
         assert!(size(16) <= 760, "{}", size(16));
         assert!(size(32) <= HEARTBEAT_BYTES_MAX, "{}", size(32));

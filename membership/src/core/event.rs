@@ -185,6 +185,12 @@ pub enum Effect {
         /// Whether heartbeats come in on it.
         up: bool,
     },
+    /// This node stood still, or the others have given it up. For this time it must neither fence a
+    /// peer nor go on without one. Comes before the view that lacks them.
+    Listen {
+        /// The time in milliseconds.
+        ms: u64,
+    },
     /// Somebody should look at this.
     Warning(Warning),
     /// The others know that this node leaves; the thread may end.

@@ -9,12 +9,12 @@ use model::group::Quorum;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Member, Monotonic, NodeId, View};
+use model::{Member, Monotonic, NodeId, Safeguard, View};
 
 use super::agreement::{self, Candidates, Choice};
-use super::beat::{Heartbeat, Proposal, ViewStamp};
+use super::beat::{Heartbeat, Proposal, ViewStamp, heartbeat_interval_ms};
 use super::event::{Effect, Event, Fault, GroupConf, Identity, PeerChange, Unreadable, Warning};
-use super::peer::{Contact, HEARTBEAT_INTERVAL_MS, Heard, Peer};
+use super::peer::{Contact, Heard, Peer};
 use super::pulse::{Pauses, Random, SendBudget, Warned};
 use super::quorum::{VoteHistory, configured_votes};
 
@@ -24,8 +24,11 @@ const LATENESS_IGNORED_MS: u64 = 20;
 /// The longest time that a node without quorum has a peer prove itself.
 const HOLD_MS_WITHOUT_QUORUM: u64 = 3_000;
 
-/// Heartbeats a leaver sends before it ends without having seen the others' new view.
-const LEAVE_BEATS_MAX: u64 = 4;
+/// A node that leaves waits this long for the others' new view.
+const LEAVE_MS_MAX: u64 = 400;
+
+/// A node that has just started looks for the others for at least this long, however short the token is.
+const SEARCH_MS_MIN: u64 = 1_000;
 
 /// The core of membership on one node.
 #[derive(Clone, Debug)]
@@ -152,6 +155,7 @@ impl Group {
         // Most heartbeats say what the one before said: then there is nothing to think about.
         self.has_news |= self.wake_at.is_some_and(|at| now >= at);
         if self.has_news {
+            self.second_losses(now);
             // An install may clear the way for the next set; after a few rounds nothing changes any more.
             for _ in 0..4 {
                 if !self.agree(now, out) {
@@ -171,7 +175,7 @@ impl Group {
         let links = self.peers.values().flat_map(|peer| peer.links.values());
         let first = contacts
             .map(|contact| contact.deadline(token))
-            .chain(links.filter(|link| link.up).map(|link| link.down_at()))
+            .chain(links.filter(|link| link.up).map(|link| link.down_at))
             .chain(self.wake_at)
             .chain(self.has_unsent_news.then(|| self.budget.next_at(now)))
             .filter(|at| *at > now)
@@ -190,7 +194,7 @@ impl Group {
             let taken = contact.map(|contact| contact.taken_from);
             outbid.into_iter().chain(taken).chain(contact.and_then(|c| c.presumed_until))
         });
-        let alone = self.installed.is_none().then(|| self.started + self.conf.token_ms);
+        let alone = self.installed.is_none().then(|| self.search_ends());
         peers.chain(alone).chain(self.history.last_man_standing_at)
     }
 
@@ -323,6 +327,11 @@ impl Group {
         if late_ms >= token_ms / 2 {
             // Each pause is worth a line of its own.
             out.push(Effect::Warning(Warning::OwnPause { ms: late_ms, token_ms }));
+            if Safeguard::PausedNodeListens.is_enabled() {
+                let contacts = self.peers.values_mut().filter_map(|peer| peer.contact.as_mut());
+                contacts.for_each(|contact| contact.renew_token(now));
+                out.push(Effect::Listen { ms: token_ms });
+            }
         }
     }
 
@@ -362,10 +371,13 @@ impl Group {
     /// Loses those who were silent for too long, takes links down and up.
     fn expire(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let token_ms = self.conf.token_ms;
+        let expired = self.take_expired(now);
+        let is_own_fault = !expired.is_empty() && self.is_isolated(now);
         for (node, peer) in &mut self.peers {
             self.has_news |= peer.forget_candidate(now, token_ms);
-            let over = peer.contact.as_ref().is_some_and(|c| now >= c.deadline(token_ms));
-            if over && let Some(lost) = peer.lose(now) {
+            if expired.contains(node)
+                && let Some(lost) = peer.lose(now, is_own_fault)
+            {
                 self.has_news = true;
                 let in_view = |i: &Installed| i.view.members.contains_key(node);
                 peer.barred |= self.installed.as_ref().is_some_and(in_view);
@@ -391,15 +403,16 @@ impl Group {
     }
 
     /// Takes a peer at once that was to prove itself first, where both sides may run the same
-    /// resources: while they are apart, these stay active twice. Without quorum a node waits only for
-    /// a while: it serves nobody, and a watchdog may end its host soon.
+    /// resources: while they are apart, these stay active twice. A node without quorum serves nobody,
+    /// and may soon be fenced: it takes a quorate peer at once, and any other after a short time.
     fn end_needless_holds(&mut self, now: Monotonic) {
         let (quorate, anyway) = (self.quorum.quorate, self.serves_without_quorum);
         for contact in self.peers.values_mut().filter_map(|peer| peer.contact.as_mut()) {
             let held_ms = now.since(contact.hears_us_since);
-            let is_needless = match quorate {
-                true => contact.last.quorate,
-                false => held_ms >= HOLD_MS_WITHOUT_QUORUM,
+            let is_needless = match (quorate, contact.last.quorate) {
+                (true, theirs) => theirs,
+                (false, true) if Safeguard::IsolatedNodeAbstains.is_enabled() => true,
+                (false, _) => held_ms >= HOLD_MS_WITHOUT_QUORUM,
             };
             if contact.taken_from > now && (is_needless || anyway) {
                 contact.taken_from = now;
@@ -448,6 +461,12 @@ impl Group {
         let says = |one: &Contact, two: NodeId| {
             one.last.is_mutual_with(two) || (one.is_presumed(now) && in_view(&two))
         };
+        let suspects = self.suspects(now);
+        // The node that the other one has lost is in doubt, unless only the accuser was missed here.
+        let in_doubt = |accused: NodeId, accuser: NodeId| {
+            let is_unreliable = suspects.contains(&accuser) && !suspects.contains(&accused);
+            if is_unreliable { accuser } else { accused }
+        };
         for (node, contact) in &taken {
             let about_us = contact.last.report_on(me, self.me.incarnation);
             if about_us.is_some_and(|report| report.mutual) || contact.is_presumed(now) {
@@ -461,10 +480,10 @@ impl Group {
                 match (says(contact, *other), says(theirs, *node)) {
                     (true, true) => all.connect(*node, *other),
                     (true, false) if in_view(node) && in_view(other) => {
-                        all.doubted.insert(*node);
+                        all.doubted.insert(in_doubt(*node, *other));
                     }
                     (false, true) if in_view(node) && in_view(other) => {
-                        all.doubted.insert(*other);
+                        all.doubted.insert(in_doubt(*other, *node));
                     }
                     (false, false) | (true, false) | (false, true) => {}
                 }
@@ -543,6 +562,7 @@ impl Group {
         if holds || !all_want_it || self.waits_for_company(now, ids.len()) {
             return false;
         }
+        self.listen_if_given_up(now, &ids, out);
         self.install(now, ViewStamp { number, digest, members: ids }, members, out);
         true
     }
@@ -552,7 +572,11 @@ impl Group {
         self.installed.is_none()
             && members == 1
             && !self.peers.is_empty()
-            && now.since(self.started) < self.conf.token_ms
+            && now < self.search_ends()
+    }
+
+    fn search_ends(&self) -> Monotonic {
+        self.started + self.conf.token_ms.max(SEARCH_MS_MIN)
     }
 
     fn member(&self, id: NodeId) -> Option<Member> {
@@ -647,7 +671,7 @@ impl Group {
         let contacts = self
             .peers
             .iter()
-            .flat_map(|(node, peer)| peer.reports(*node, self.is_taken(now, *node, peer)));
+            .flat_map(|(node, peer)| peer.reports(now, *node, self.is_taken(now, *node, peer)));
         let own = self.conf.nodes.get(&self.me.node);
         Heartbeat {
             from: self.me.node,
@@ -655,6 +679,7 @@ impl Group {
             incarnation: self.me.incarnation,
             sequence: 0,
             token_ms: u32::try_from(self.conf.token_ms).unwrap_or(u32::MAX),
+            interval_ms: heartbeat_interval_ms(self.conf.token_ms),
             leaving: self.leaving_since.is_some(),
             conf_version: self.conf.version,
             conf_digest: self.conf.digest,
@@ -675,8 +700,9 @@ impl Group {
     fn speak(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let due = now >= self.next_beat;
         if due {
-            let next = self.next_beat + HEARTBEAT_INTERVAL_MS;
-            self.next_beat = if next > now { next } else { now + HEARTBEAT_INTERVAL_MS };
+            let interval_ms = heartbeat_interval_ms(self.conf.token_ms);
+            let next = self.next_beat + interval_ms;
+            self.next_beat = if next > now { next } else { now + interval_ms };
         }
         if self.left {
             return;
@@ -722,7 +748,7 @@ impl Group {
                     .as_ref()
                     .is_none_or(|v| !v.members.contains(&self.me.node))
         });
-        if known || now.since(since) >= LEAVE_BEATS_MAX * HEARTBEAT_INTERVAL_MS {
+        if known || now.since(since) >= LEAVE_MS_MAX {
             self.left = true;
             out.push(Effect::Left);
         }
@@ -740,6 +766,7 @@ fn peers_of(conf: &GroupConf, me: NodeId) -> BTreeMap<NodeId, Peer> {
 }
 
 mod ballot;
+mod blame;
 #[cfg(test)]
 #[allow(clippy::wildcard_enum_match_arm, reason = "a story looks for one effect among many")]
 mod simulation;

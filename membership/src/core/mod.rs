@@ -9,6 +9,7 @@
 //! 2. **Silence.** A peer is lost when nothing new was heard of it on any link for the larger of
 //!    both tokens, plus our own lateness since. Lost is lost: it, a reboot and an orderly leave bar
 //!    the peer until a view without it has held here, so that whoever looks at views sees it go.
+//!    A node that has missed most members leaves the verdict to the others (`group::blame`).
 //! 3. **Choice.** Each node picks the best fully connected set it can be in, by an order that is
 //!    the same for all (`agreement`), and proposes it with a number above all it was in.
 //! 4. **Agreement.** A set holds as soon as all its members are seen proposing it with one number,
@@ -36,4 +37,3 @@ pub use event::{
     Effect, Event, Fault, GroupConf, Identity, NodeConf, PeerChange, Unreadable, Warning,
 };
 pub use group::Group;
-pub use peer::HEARTBEAT_INTERVAL_MS;

@@ -5,14 +5,17 @@ use std::collections::BTreeMap;
 
 use model::{BootId, Incarnation, Monotonic};
 
-use super::beat::{ContactReport, Heartbeat};
+use super::beat::{ContactReport, HEARTBEAT_INTERVAL_MS_MAX, Heartbeat};
 use super::event::Identity;
 
-/// Time between heartbeats in milliseconds.
-pub const HEARTBEAT_INTERVAL_MS: u64 = 100;
+/// Returns the silence in which three heartbeats were missed and the fourth is not due yet.
+const fn overdue_ms(interval_ms: u64) -> u64 {
+    3 * interval_ms + interval_ms / 2
+}
 
-/// Silence that takes a link down: three heartbeats missed, the fourth not due yet.
-const LINK_SILENCE_MS: u64 = 3 * HEARTBEAT_INTERVAL_MS + HEARTBEAT_INTERVAL_MS / 2;
+/// A contact counts as unsteady for this many tokens after it was overdue. A cable that loses half of
+/// all packets makes it overdue several times in this period.
+const MISS_MEMORY_TOKENS: u64 = 10;
 
 /// A peer that keeps getting lost without having died must stay this long before it is taken, at
 /// most, so that a bad cable cannot change the view for ever.
@@ -53,6 +56,10 @@ pub(super) struct Contact {
     pub(super) heard_at: Monotonic,
     /// Our own lateness since then, which is not its fault.
     grace_ms: u64,
+    /// This node has stood still during the present silence, and has begun the token anew.
+    is_renewed: bool,
+    /// When a heartbeat last ended a silence in which the contact was overdue.
+    missed_at: Option<Monotonic>,
     /// Its last heartbeat.
     pub(super) last: Heartbeat,
     /// It echoes our challenge.
@@ -80,8 +87,8 @@ struct Candidate {
 pub(super) struct Link {
     pub(super) up: bool,
     sequence: u64,
-    heard_at: Monotonic,
-    grace_ms: u64,
+    /// When the link counts as down unless another heartbeat arrives on it.
+    pub(super) down_at: Monotonic,
 }
 
 /// What a heartbeat meant for its sender's peer.
@@ -100,7 +107,33 @@ pub(super) enum Heard {
 impl Contact {
     /// Returns when its silence makes it lost. Of our token and its own the longer one counts.
     pub(super) fn deadline(&self, token_ms: u64) -> Monotonic {
-        self.heard_at + token_ms.max(self.last.token_ms.into()) + self.grace_ms
+        // An older version sends at the longest interval, however short its token is.
+        let allowed_ms = token_ms.max(self.last.token_ms.into()).max(self.overdue_ms());
+        self.heard_at + allowed_ms + self.grace_ms
+    }
+
+    /// Returns the silence in milliseconds after which the contact is overdue.
+    pub(super) fn overdue_ms(&self) -> u64 {
+        overdue_ms(self.last.interval_ms)
+    }
+
+    /// Returns `true` if the last three heartbeats are missing.
+    pub(super) fn is_overdue(&self, now: Monotonic) -> bool {
+        now >= self.heard_at + self.overdue_ms() + self.grace_ms
+    }
+
+    /// Returns `true` if the contact is overdue, or was so recently.
+    pub(super) fn was_missed(&self, now: Monotonic, token_ms: u64) -> bool {
+        let is_recent = |at| now.since(at) < MISS_MEMORY_TOKENS * token_ms;
+        self.is_overdue(now) || self.missed_at.is_some_and(is_recent)
+    }
+
+    /// Begins the token anew after a standstill of this node. This works once in a silence, so that a
+    /// node that stands still again and again still notices a death.
+    pub(super) fn renew_token(&mut self, now: Monotonic) {
+        if !std::mem::replace(&mut self.is_renewed, true) {
+            self.grace_ms = self.grace_ms.max(now.since(self.heard_at));
+        }
     }
 
     pub(super) fn is_presumed(&self, now: Monotonic) -> bool {
@@ -118,8 +151,12 @@ impl Contact {
             self.hears_us_since = now;
         }
         self.hears_us = hears_us;
+        if self.is_overdue(now) {
+            self.missed_at = Some(now);
+        }
         self.heard_at = now;
         self.grace_ms = 0;
+        self.is_renewed = false;
         self.last.sequence = heartbeat.sequence;
         let news = self.last != heartbeat;
         self.last = heartbeat;
@@ -128,13 +165,10 @@ impl Contact {
 }
 
 impl Link {
-    pub(super) fn down_at(&self) -> Monotonic {
-        self.heard_at + LINK_SILENCE_MS + self.grace_ms
-    }
-
-    fn hear(&mut self, now: Monotonic, sequence: u64) {
-        if sequence > self.sequence {
-            *self = Self { up: self.up, sequence, heard_at: now, grace_ms: 0 };
+    fn hear(&mut self, now: Monotonic, heartbeat: &Heartbeat) {
+        if heartbeat.sequence > self.sequence {
+            self.sequence = heartbeat.sequence;
+            self.down_at = now + overdue_ms(heartbeat.interval_ms);
         }
     }
 }
@@ -158,7 +192,7 @@ impl Peer {
     ) -> Heard {
         if let Some(contact) = &mut self.contact {
             if contact.incarnation == heartbeat.incarnation {
-                self.links.entry(link).or_default().hear(now, heartbeat.sequence);
+                self.links.entry(link).or_default().hear(now, &heartbeat);
                 if heartbeat.sequence <= contact.last.sequence {
                     return Heard::Nothing;
                 }
@@ -227,6 +261,10 @@ impl Peer {
             }
             _ => 0,
         };
+        // A peer that was lost without having died was missed, too.
+        let lost_before =
+            self.flaps.filter(|(incarnation, ..)| *incarnation == heartbeat.incarnation);
+        let missed_at = lost_before.map(|_| now);
         let contact = Contact {
             boot: heartbeat.boot,
             incarnation: heartbeat.incarnation,
@@ -234,6 +272,8 @@ impl Peer {
             their_challenge: candidate.their_challenge,
             heard_at: now,
             grace_ms: 0,
+            is_renewed: false,
+            missed_at,
             hears_us: true,
             hears_us_since: now,
             taken_from: now + hold_ms,
@@ -243,7 +283,7 @@ impl Peer {
         for known in self.links.values_mut() {
             known.sequence = 0;
         }
-        self.links.entry(link).or_default().hear(now, contact.last.sequence);
+        self.links.entry(link).or_default().hear(now, &contact.last);
         self.candidate = None;
         Heard::NewIncarnation(self.contact.replace(contact).map(Box::new))
     }
@@ -253,7 +293,9 @@ impl Peer {
         match &self.contact {
             Some(contact) => !contact.hears_us && !contact.last.leaving,
             // Old packets that somebody repeats are no sign of life.
-            None => self.candidate.is_some_and(|c| now.since(c.heard_at) < LINK_SILENCE_MS),
+            None => self
+                .candidate
+                .is_some_and(|c| now.since(c.heard_at) < overdue_ms(HEARTBEAT_INTERVAL_MS_MAX)),
         }
     }
 
@@ -263,20 +305,21 @@ impl Peer {
             contact.grace_ms += late_ms;
         }
         for link in self.links.values_mut() {
-            link.grace_ms += late_ms;
+            link.down_at = link.down_at + late_ms;
         }
     }
 
-    /// Forgets a contact whose silence was too long.
-    pub(super) fn lose(&mut self, now: Monotonic) -> Option<Contact> {
+    /// Forgets a contact whose silence was too long. If the fault is this node's own, the loss does not
+    /// lengthen the time for which the peer must prove itself.
+    pub(super) fn lose(&mut self, now: Monotonic, is_own_fault: bool) -> Option<Contact> {
         self.candidate = None;
         self.outbid_since = None;
         let contact = self.contact.take()?;
         let times = match self.flaps {
-            Some((_, at, times)) if now.since(at) < FLAPS_FORGOTTEN_MS => times.saturating_add(1),
-            _ => 1,
+            Some((_, at, times)) if now.since(at) < FLAPS_FORGOTTEN_MS => times,
+            _ => 0,
         };
-        self.flaps = Some((contact.incarnation, now, times));
+        self.flaps = Some((contact.incarnation, now, times.saturating_add((!is_own_fault).into())));
         Some(contact)
     }
 
@@ -285,7 +328,7 @@ impl Peer {
         let mut changed = Vec::new();
         let heard = self.contact.is_some();
         for (id, link) in &mut self.links {
-            let up = heard && link.sequence > 0 && now < link.down_at();
+            let up = heard && link.sequence > 0 && now < link.down_at;
             if up != link.up {
                 link.up = up;
                 changed.push((*id, up));
@@ -304,13 +347,19 @@ impl Peer {
     }
 
     /// Returns what our heartbeat says of this peer; `taken` tells whether its contact counts.
-    pub(super) fn reports(&self, node: model::NodeId, taken: bool) -> Vec<ContactReport> {
+    pub(super) fn reports(
+        &self,
+        now: Monotonic,
+        node: model::NodeId,
+        taken: bool,
+    ) -> Vec<ContactReport> {
         let contact = self.contact.as_ref().map(|contact| ContactReport {
             node,
             incarnation: contact.incarnation,
             challenge: contact.challenge,
             echo: contact.their_challenge,
             mutual: taken,
+            overdue: taken && contact.is_overdue(now),
         });
         let candidate = self.candidate.as_ref().map(|candidate| ContactReport {
             node,
@@ -318,6 +367,7 @@ impl Peer {
             challenge: candidate.challenge,
             echo: candidate.their_challenge,
             mutual: false,
+            overdue: false,
         });
         contact.into_iter().chain(candidate).collect()
     }

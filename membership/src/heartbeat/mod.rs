@@ -18,9 +18,10 @@ use std::os::unix::net::UnixStream;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use model::{Incarnation, NodeId, NodeName, View};
+use nix::time::ClockId;
 
 pub use keys::{KeyError, cluster_key, is_other_than_default};
 pub use realtime::{TOKEN_MS_ELSE, TOKEN_MS_REAL_TIME, default_token_ms, sees_hypervisor};
@@ -75,6 +76,11 @@ pub enum Notice {
         link: LinkId,
         /// Whether heartbeats come in on it.
         up: bool,
+    },
+    /// This node must not judge its peers for a while; see [`crate::core::Effect::Listen`].
+    Listen {
+        /// The time in milliseconds.
+        ms: u64,
     },
     /// Somebody should look at this.
     Warning(Warning),
@@ -132,7 +138,8 @@ pub struct Handle {
 /// What the thread and its owner both look at.
 #[derive(Debug)]
 struct Shared {
-    began: Instant,
+    /// The host's uptime at the start.
+    began: Duration,
     /// When the controller's loop last went round, in milliseconds since `began`.
     alive_ms: AtomicU64,
     /// Counts the configurations: addresses found for an older one are out of date.
@@ -148,9 +155,18 @@ struct Published {
     addresses: Addresses,
 }
 
+/// Returns the time since the boot. Unlike `Instant`, it includes the time in which the host was suspended.
+fn uptime() -> Duration {
+    ClockId::CLOCK_BOOTTIME.now().expect("Linux has CLOCK_BOOTTIME").into()
+}
+
 impl Shared {
+    fn elapsed(&self) -> Duration {
+        uptime().saturating_sub(self.began)
+    }
+
     fn now_ms(&self) -> u64 {
-        u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
+        u64::try_from(self.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 }
 
@@ -171,7 +187,7 @@ pub fn spawn(
         end.set_nonblocking(true).map_err(StartError::Thread)?;
     }
     let shared = Arc::new(Shared {
-        began: Instant::now(),
+        began: uptime(),
         alive_ms: AtomicU64::new(0),
         configuration: AtomicU64::new(0),
         published: Mutex::default(),

@@ -193,13 +193,15 @@ pub(super) fn run(start: Start, inbox: &Inbox, tell: impl FnMut(Notice)) {
     thread.shared.alive_ms.fetch_max(now.0, Ordering::Relaxed);
     thread.happen(Event::Tick { late_ms: 0 });
     while !thread.left && !thread.stop {
-        let due = thread.group.wake_at(thread.now());
+        // Counted from the last event, so that a pause since then shows as lateness.
+        let due = thread.group.wake_at(thread.seen_at);
         thread.wait(due, &woken);
         thread.seen_at = thread.now();
         let late_ms = thread.seen_at.since(due);
-        thread.refresh_neighbors();
-        thread.watch_controller(late_ms);
+        // The group must learn of the lateness before any other event, or it blames its peers.
         thread.happen(Event::Tick { late_ms });
+        thread.refresh_neighbors();
+        thread.watch_controller();
         thread.listen();
         let mut drained = [0; 64];
         while woken.read(&mut drained).is_ok_and(|count| count > 0) {}
@@ -215,7 +217,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
 
     /// Sleeps until something comes in or `due` is there.
     fn wait(&self, due: Monotonic, woken: &UnixStream) {
-        let elapsed = self.shared.began.elapsed();
+        let elapsed = self.shared.elapsed();
         let left = Duration::from_millis(due.0).saturating_sub(elapsed);
         let sockets = self.links.values().filter_map(|link| link.socket.as_ref());
         let kernel = self.neighbors.as_ref().map(Neighbors::fd);
@@ -231,10 +233,18 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         // The host may stand still at any moment, not only while this thread sleeps.
         let late_ms = now.since(self.seen_at);
         self.seen_at = now;
-        if late_ms >= STANDSTILL_MS {
+        let late_ms = if late_ms >= STANDSTILL_MS { late_ms } else { 0 };
+        let (late_ms, event) = match event {
+            Event::Tick { late_ms: overslept_ms } => (late_ms + overslept_ms, None),
+            other => (late_ms, Some(other)),
+        };
+        self.stuck_grace_ms += late_ms;
+        if late_ms > 0 || event.is_none() {
             self.group.handle(now, Event::Tick { late_ms }, &mut self.effects);
         }
-        self.group.handle(now, event, &mut self.effects);
+        if let Some(event) = event {
+            self.group.handle(now, event, &mut self.effects);
+        }
         let mut changed = false;
         for effect in std::mem::take(&mut self.effects) {
             changed = true;
@@ -254,6 +264,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 }
                 Effect::Peer { node, change } => Notice::Peer { node, change },
                 Effect::LinkChange { node, link, up } => Notice::LinkChange { node, link, up },
+                Effect::Listen { ms } => Notice::Listen { ms },
                 Effect::Warning(warning) => Notice::Warning(warning),
                 Effect::Left => {
                     self.left = true;
@@ -362,16 +373,15 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
     }
 
     /// Stops the heartbeats while the controller's loop hangs.
-    fn watch_controller(&mut self, late_ms: u64) {
+    fn watch_controller(&mut self) {
         let alive_ms = self.shared.alive_ms.load(Ordering::Relaxed);
         if alive_ms != self.alive_ms {
             self.alive_ms = alive_ms;
-            self.stuck_grace_ms = 0;
+            // The controller may have run last just before a pause of the whole host.
+            self.stuck_grace_ms = self.seen_at.0.saturating_sub(alive_ms);
             self.patience_ms = STUCK_MS;
-        } else {
-            self.stuck_grace_ms += late_ms;
         }
-        let silent_ms = self.now().0.saturating_sub(alive_ms);
+        let silent_ms = self.seen_at.0.saturating_sub(alive_ms);
         let stuck = silent_ms > self.patience_ms + self.stuck_grace_ms;
         if stuck != self.stuck {
             self.stuck = stuck;

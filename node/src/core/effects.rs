@@ -391,10 +391,13 @@ impl NodeCore {
         let log = (self.leadership.generation, self.leadership.term);
         // who comes to decide must know all that the log says
         let knows = self.mandate.is_of(log) || !self.jobs.is_behind();
+        // after a standstill the other node of a pair may be back in a moment
+        let may_judge =
+            self.duty() == Duty::Coordinator || !self.listening.is_active(now.monotonic);
         let (duty, mandate) =
             if self.leadership.acting && self.leadership.is_leader && self.view.quorate && knows {
                 (Duty::Dc, Some(log))
-            } else if self.is_survivor()
+            } else if (self.is_survivor() && may_judge)
                 || (!self.view.quorate && self.view.lowest() == Some(self.settings.me))
             {
                 (Duty::Coordinator, None)

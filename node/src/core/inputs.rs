@@ -115,6 +115,9 @@ impl NodeCore {
     }
 
     pub(super) fn go_alone_when_due(&mut self, now: Now) {
+        if self.listening.is_active(now.monotonic) {
+            return;
+        }
         if self.going_alone.take_due(now.monotonic) && self.must_go_alone() {
             let id = self.requests.open(Pending::GoAlone);
             let is_fenced = self.going_alone.other_is_fenced();

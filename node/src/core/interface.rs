@@ -100,6 +100,8 @@ pub struct Settings {
 pub enum Input {
     /// Another view was installed.
     View(View),
+    /// This node was paused or given up by its peers, and must not judge them for `ms` milliseconds.
+    Listen { ms: u64 },
     /// corosync.conf names these nodes now.
     Nodelist(Nodelist),
     /// corosync.conf was read again here, and is to be on all members.

@@ -24,8 +24,8 @@ use super::journal::Journal;
 use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::state::{
-    GoingAlone, Leaving, Mandate, OwnExecutor, Policy, Postponed, Questions, Requests, StoppedLog,
-    ToldFencings, Unwritten,
+    GoingAlone, Leaving, Listening, Mandate, OwnExecutor, Policy, Postponed, Questions, Requests,
+    StoppedLog, ToldFencings, Unwritten,
 };
 use super::store::Store;
 use super::work::Jobs;
@@ -59,6 +59,7 @@ pub struct NodeCore {
     pub(super) postponed: Postponed,
     pub(super) leaving: Leaving,
     pub(super) going_alone: GoingAlone,
+    pub(super) listening: Listening,
     /// What was decided without quorum and is not written yet.
     pub(super) unwritten: Unwritten,
     /// Nodes whose old `cib.xml` was refused because it cannot be used.
@@ -133,6 +134,7 @@ impl NodeCore {
             postponed: Postponed::default(),
             leaving: Leaving::default(),
             going_alone: GoingAlone::default(),
+            listening: Listening::new(),
             unwritten: Unwritten::default(),
             offers_refused: BTreeSet::new(),
             is_opening: true,
@@ -158,6 +160,7 @@ impl NodeCore {
     /// Advances by one input and appends what must now be done.
     pub fn handle(&mut self, now: Now, input: Input, out: &mut Vec<Output>) {
         let before = out.len();
+        self.listening.note_input(now.monotonic, self.settings.token_ms);
         if self.consensus.is_late(now.monotonic) && !matches!(input, Input::Tick) {
             // after a pause another node may lead by now: find out before anything else is done
             self.tell_consensus(now, raft::Event::Tick);
@@ -165,6 +168,7 @@ impl NodeCore {
         }
         match input {
             Input::View(view) => self.take_view(now, view, out),
+            Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::Nodelist(nodelist) => {
                 self.tell_consensus(
                     now,

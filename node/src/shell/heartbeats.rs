@@ -27,6 +27,8 @@ pub(super) enum GroupInput {
     View(View),
     /// A member's node daemon started again in time; nothing of its resources changed.
     Restarted(NodeId),
+    /// This node must not judge its peers for `ms` milliseconds.
+    Listen { ms: u64 },
     /// Something an operator should read.
     Said { text: String },
     /// Something an operator should read, which the group's status shows as long as it lasts.
@@ -172,6 +174,7 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> GroupInput {
             GroupInput::Said { text: pause.to_string() }
         }
         Notice::Warning(warning) => GroupInput::Warned { text: warning.to_string() },
+        Notice::Listen { ms } => GroupInput::Listen { ms },
         Notice::Trouble(text) => GroupInput::Said { text },
         Notice::Left => GroupInput::Left,
     }

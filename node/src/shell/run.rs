@@ -335,6 +335,7 @@ impl Daemon {
                 tracing::info!(target: exec::log::MEMBERSHIP, peer = %node, "the peer's node daemon has started again");
                 self.peers.renew(node);
             }
+            GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
             GroupInput::Said { text } => {
                 self.step(Input::Happened(text));
             }

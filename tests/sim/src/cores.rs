@@ -163,6 +163,10 @@ impl World {
                     let input = Box::new(Input::View(view));
                     self.after(1, Happening::Input { node, life, input });
                 }
+                Effect::Listen { ms } => {
+                    let input = Box::new(Input::Listen { ms });
+                    self.after(1, Happening::Input { node, life, input });
+                }
                 Effect::MemberRestarted { node: other, .. } => self.break_wire(node, other),
                 // every node has the same corosync.conf here
                 Effect::AnswerUnlisted { .. }

@@ -3,6 +3,7 @@
 
 mod going_alone;
 mod leaving;
+mod listening;
 mod mandate;
 mod own_executor;
 mod policy;
@@ -15,6 +16,7 @@ mod unwritten;
 
 pub(super) use going_alone::GoingAlone;
 pub(super) use leaving::Leaving;
+pub(super) use listening::Listening;
 pub(super) use mandate::Mandate;
 pub(super) use own_executor::OwnExecutor;
 pub(super) use policy::Policy;

@@ -3,3 +3,4 @@
 mod cluster;
 mod fencing;
 mod leaving;
+mod standstill;

@@ -1,0 +1,239 @@
+//! One node has a fault. No other node may leave the view for it.
+
+use model::Safeguard;
+
+use super::super::simulation::Net;
+use crate::core::quorum::VoteRules;
+use crate::core::{Effect, Event, PeerChange};
+
+fn formed(nodes: u32, seed: u64) -> Net {
+    let rules = VoteRules { two_node: nodes == 2, ..VoteRules::default() };
+    let mut net = Net::new(nodes, 1, rules, seed);
+    net.delay_ms_max = [1, 5, 20][usize::try_from(seed % 3).unwrap()];
+    for id in 1..=nodes {
+        net.start(id, false);
+        let ms = net.dice(100);
+        net.run(ms);
+    }
+    net.run(2_000);
+    for id in 1..=nodes {
+        net.take_effects(id);
+    }
+    net
+}
+
+/// Applies `fault` to each node of three to five in turn. Returns the runs in which a healthy node was
+/// missing in the view of another healthy node.
+fn runs_with_bystanders(fault: impl Fn(&mut Net, u32, &[u32])) -> Vec<String> {
+    let mut failed = Vec::new();
+    for seed in 0..120 {
+        let nodes = 3 + u32::try_from(seed / 3 % 3).unwrap();
+        let mut net = formed(nodes, seed);
+        let faulty = 1 + u32::try_from(net.dice(nodes.into())).unwrap();
+        let healthy: Vec<u32> = (1..=nodes).filter(|id| *id != faulty).collect();
+        fault(&mut net, faulty, &healthy);
+        net.heal();
+        net.run(12_000);
+        assert_eq!(net.view(faulty).len(), healthy.len() + 1, "seed {seed}");
+        let views: Vec<_> = healthy.iter().flat_map(|id| net.views_seen(*id)).collect();
+        let has_all = |view: &model::View| {
+            healthy.iter().all(|id| view.members.contains_key(&model::NodeId(*id)))
+        };
+        if !views.iter().all(|(_, view)| has_all(view)) {
+            failed.push(format!("seed {seed}: n{faulty} of {nodes}"));
+        }
+    }
+    failed
+}
+
+/// Cuts the given directions for about one token. The peers come back one after another.
+fn outage(inbound: bool, outbound: bool) -> impl Fn(&mut Net, u32, &[u32]) {
+    move |net, faulty, healthy| {
+        for peer in healthy {
+            if inbound {
+                net.cut_one_way(*peer, faulty);
+            }
+            if outbound {
+                net.cut_one_way(faulty, *peer);
+            }
+        }
+        net.run(750);
+        for peer in healthy {
+            let ms = net.dice(200);
+            net.run(ms);
+            net.cut.retain(|(from, to, _)| from != peer && to != peer);
+        }
+    }
+}
+
+#[test]
+fn a_cable_that_is_out_for_about_a_token_costs_no_other_node_its_place() {
+    assert_eq!(runs_with_bystanders(outage(true, true)), [""; 0]);
+    Safeguard::disable_only(Some(Safeguard::IsolatedNodeAbstains));
+    assert_ne!(runs_with_bystanders(outage(true, true)), [""; 0]);
+}
+
+#[test]
+fn loss_in_one_direction_costs_no_other_node_its_place() {
+    assert_eq!(runs_with_bystanders(outage(true, false)), [""; 0]);
+    assert_eq!(runs_with_bystanders(outage(false, true)), [""; 0]);
+}
+
+#[test]
+fn a_node_that_stays_deaf_costs_no_other_node_its_place() {
+    let deaf = |net: &mut Net, faulty, healthy: &[u32]| {
+        for peer in healthy {
+            net.cut_one_way(*peer, faulty);
+        }
+        net.run(3_000);
+        assert_eq!(net.view(faulty), [faulty]);
+    };
+    assert_eq!(runs_with_bystanders(deaf), [""; 0]);
+}
+
+#[test]
+fn a_lossy_cable_costs_no_other_node_its_place() {
+    let lossy = |net: &mut Net, faulty, healthy: &[u32]| {
+        for _ in 0..200 {
+            net.heal();
+            for peer in healthy {
+                for (from, to) in [(faulty, *peer), (*peer, faulty)] {
+                    if net.dice(100) < 75 {
+                        net.cut_one_way(from, to);
+                    }
+                }
+            }
+            net.run(50);
+        }
+    };
+    assert_eq!(runs_with_bystanders(lossy), [""; 0]);
+}
+
+#[test]
+fn a_pause_of_about_a_token_costs_no_other_node_its_place() {
+    let pause = |net: &mut Net, faulty, _: &[u32]| {
+        let ms = 880 + net.dice(140);
+        net.pause(faulty, ms);
+    };
+    assert_eq!(runs_with_bystanders(pause), [""; 0]);
+}
+
+/// Makes each of the nodes miss both others for half a token.
+fn isolate_briefly(net: &mut Net, nodes: &[u32]) {
+    for node in nodes {
+        for other in (1..=3).filter(|other| other != node) {
+            net.cut_one_way(other, *node);
+        }
+    }
+    net.run(500);
+    net.heal();
+    net.run(300);
+}
+
+#[test]
+fn an_isolated_node_leaves_if_a_member_stays_silent_for_it_alone() {
+    let mut net = formed(3, 0);
+    isolate_briefly(&mut net, &[1]);
+    net.cut_one_way(3, 1);
+    net.run(3_000);
+    assert_eq!([net.view(1), net.view(2), net.view(3)], [vec![1], vec![2, 3], vec![2, 3]]);
+}
+
+#[test]
+fn of_two_isolated_nodes_that_lose_each_other_only_one_leaves() {
+    for seed in 0..30 {
+        let mut net = formed(3, seed);
+        isolate_briefly(&mut net, &[1, 3]);
+        net.cut_both(1, 3);
+        net.run(4_000);
+        let views = net.views_seen(2);
+        assert!(matches!(&views[..], [(_, view)] if view.quorate), "seed {seed}: {views:?}");
+    }
+}
+
+#[test]
+fn isolated_nodes_lose_a_dead_member_after_one_token() {
+    let mut net = formed(3, 0);
+    isolate_briefly(&mut net, &[1, 2]);
+    net.crash(3);
+    net.run(1_010);
+    assert_eq!([net.view(1), net.view(2)], [[1, 2], [1, 2]]);
+}
+
+#[test]
+fn a_node_without_quorum_takes_the_majority_back_at_once() {
+    let mut net = formed(3, 0);
+    for round in 0..4 {
+        net.cut_both(1, 2);
+        net.cut_both(1, 3);
+        net.run(1_500);
+        net.heal();
+        net.run(250);
+        let now = net.now;
+        let group = &net.host(1).group;
+        let holds = group.peers.iter().any(|(node, peer)| !group.is_taken(now, *node, peer));
+        assert!(!holds, "round {round}");
+        net.run(5_000);
+    }
+}
+
+#[test]
+fn a_paused_node_listens_for_a_whole_token() {
+    let mut net = formed(2, 0);
+    net.cut_both(1, 2);
+    net.run(800);
+    net.pause(1, 3_000);
+    net.run(3_950);
+    let seen = net.take_effects(1);
+    assert!(seen.iter().any(|(_, effect)| *effect == Effect::Listen { ms: 1_000 }), "{seen:?}");
+    assert_eq!(net.view(1), [1, 2]);
+    net.run(100);
+    assert_eq!(net.view(1), [1]);
+}
+
+#[test]
+fn a_node_that_pauses_again_and_again_still_notices_a_death() {
+    let mut net = formed(2, 0);
+    net.crash(2);
+    for _ in 0..8 {
+        net.pause(1, 700);
+        net.run(1_000);
+    }
+    assert_eq!(net.view(1), [1]);
+}
+
+#[test]
+fn a_node_that_was_given_up_listens_before_it_is_alone() {
+    let first_effect = |fault: fn(&mut Net)| {
+        let mut net = formed(2, 0);
+        fault(&mut net);
+        net.run(1_500);
+        let seen = net.take_effects(1).into_iter().map(|(_, effect)| effect);
+        seen.into_iter().find(|effect| matches!(effect, Effect::Listen { .. } | Effect::View(_)))
+    };
+    let listens = Some(Effect::Listen { ms: 350 });
+    assert_eq!(first_effect(|net| net.cut_one_way(1, 2)), listens);
+    assert_eq!(first_effect(|net| net.tell(1, Event::Stuck(true))), listens);
+    assert!(matches!(first_effect(|net| net.crash(2)), Some(Effect::View(_))));
+    let leave = |net: &mut Net| net.tell(2, Event::LeaveRequested);
+    assert!(matches!(first_effect(leave), Some(Effect::View(_))));
+}
+
+#[test]
+fn a_token_of_150_ms_survives_loss_and_detects_a_crash_in_time() {
+    let mut net = Net::new(3, 1, VoteRules::default(), 1);
+    net.conf.token_ms = 150;
+    net.start_all();
+    net.run(2_000);
+    net.take_effects(1);
+    net.loss_percent = 10;
+    net.run(60_000);
+    let is_loss = |effect: &Effect| {
+        matches!(effect, Effect::View(_) | Effect::Peer { change: PeerChange::Lost { .. }, .. })
+    };
+    assert!(!net.take_effects(1).iter().any(|(_, effect)| is_loss(effect)));
+    net.loss_percent = 0;
+    net.crash(3);
+    net.run(155);
+    assert_eq!(net.view(1), [1, 2]);
+}

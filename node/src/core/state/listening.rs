@@ -1,0 +1,58 @@
+//! The time after a standstill in which this node does not judge the others.
+
+use model::{Monotonic, Safeguard};
+
+/// Tracks whether this node must listen to its peers before it fences one or goes on without it.
+#[derive(Debug)]
+pub(in crate::core) struct Listening {
+    /// The time of the last input. Ticks arrive several times a token, so a longer gap is a standstill.
+    last_input: Option<Monotonic>,
+    until: Monotonic,
+}
+
+impl Listening {
+    pub(in crate::core) fn new() -> Self {
+        Self { last_input: None, until: Monotonic(0) }
+    }
+
+    /// Records an input, and begins to listen if the loop has stood still for a token before it.
+    pub(in crate::core) fn note_input(&mut self, now: Monotonic, token_ms: u64) {
+        let last = self.last_input.replace(now).unwrap_or(now);
+        let gap_ms = now.since(last);
+        if gap_ms < token_ms {
+            return;
+        }
+        if self.is_active(last) {
+            // The time that was spent listening counts, or a node that stutters would never fence.
+            self.until = self.until + gap_ms;
+        } else {
+            self.begin(now, token_ms);
+        }
+    }
+
+    /// Listens for `ms` milliseconds, unless this node is listening already.
+    pub(in crate::core) fn begin(&mut self, now: Monotonic, ms: u64) {
+        if !self.is_active(now) && Safeguard::PausedNodeListens.is_enabled() {
+            self.until = now + ms;
+        }
+    }
+
+    pub(in crate::core) fn is_active(&self, now: Monotonic) -> bool {
+        now < self.until
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_time_between_standstills_adds_up_to_one_token() {
+        let mut listening = Listening::new();
+        for at in [0, 3_000, 3_600, 6_600] {
+            listening.note_input(Monotonic(at), 1_000);
+        }
+        assert!(listening.is_active(Monotonic(6_999)));
+        assert!(!listening.is_active(Monotonic(7_000)));
+    }
+}
