@@ -58,6 +58,7 @@ pub(crate) fn run(name: &str, arguments: &[OsString]) -> ExitCode {
         "node" => node::main(arguments),
         "lrmd" => lrmd::main(arguments),
         "op-runner" => lrmd::runner::main(arguments),
+        node::fence_runner::ROLE => node::fence_runner::main(arguments),
         "agent" => agents::main(arguments),
         "as-user" => exec::as_user::main(arguments),
         "sbd" => exit_code(sbd::command::run(&words(arguments))),

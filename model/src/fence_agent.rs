@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 /// and what is to be done is its decision.
 pub fn own_parameters(device: &BTreeMap<String, String>) -> Vec<(String, String)> {
     let is_own = |name: &str| {
-        !matches!(name, "action" | "option" | "nodename")
+        !matches!(name, "action" | "option")
             && !["pcmk_", "CRM_meta_", "crm_"].iter().any(|prefix| name.starts_with(prefix))
     };
     let own = device.iter().filter(|(name, _)| is_own(name));

@@ -97,6 +97,8 @@ paths! {
     lrmd_pid = "run/systole/lrmd.pid";
     /// Runs of operations: a directory a call, left by the runners.
     ops_dir = "run/systole/ops";
+    /// The calls and results of fence agents that run under runners.
+    fence_runs_dir = "run/systole/fence-runs";
     /// Where agents keep their state files (`HA_RSCTMP`), wiped at boot.
     resource_agents_run_dir = "run/resource-agents";
 

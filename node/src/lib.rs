@@ -5,3 +5,4 @@ mod shell;
 mod wire;
 
 pub use shell::{main, scheduler};
+pub use stonithd::runner as fence_runner;

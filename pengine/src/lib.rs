@@ -30,6 +30,7 @@ pub use basics::markup::{Markup, Tree};
 pub use basics::plan::{
     Dot, Level, Message, Options, Plan, PlannedAction, Report, UtilizationLine,
 };
+pub use read::configuration::unfencing_provided;
 pub use report::attribute_names::AttributeNames;
 pub use report::fence_devices::{FenceDevice, read as fence_devices, unfencing_digests};
 pub use report::values::read as values;

@@ -1,6 +1,6 @@
 //! Running fence agents for the fencer.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use exec::fence_agent::Parameters;
 use exec::secrets::Secrets;
@@ -9,7 +9,7 @@ use exec::{Limits, fence_agent};
 use pengine::FenceDevice;
 
 use crate::core::AgentCall;
-use crate::core::device::{self, AgentTraits, HostCheck};
+use crate::core::device::{self, AgentTraits};
 
 /// An agent that takes longer for its metadata has none.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
@@ -34,54 +34,6 @@ pub async fn describe(agent: &str) -> Result<AgentTraits, String> {
         .map_err(|error| format!("the metadata of {agent} is not XML: {error}"))
 }
 
-/// Which nodes a device can act on, as far as that can be listed.
-///
-/// # Errors
-/// Its agent is not installed, or fails.
-pub async fn targets(device: &FenceDevice, secrets: &Secrets) -> Result<Targets, String> {
-    let traits = describe(&device.agent).await?;
-    match device::host_check(device, &traits) {
-        HostCheck::Any => Ok(Targets::All),
-        HostCheck::StaticList => Ok(Targets::Listed(device::named(device))),
-        HostCheck::DynamicList => {
-            let output = ask(device, &traits, "list", None, secrets).await?;
-            Ok(Targets::Listed(device::listed(&output).into_iter().collect()))
-        }
-        HostCheck::Status => Ok(Targets::AskFor(traits)),
-    }
-}
-
-/// What a device can act on.
-#[derive(Clone, Debug)]
-pub enum Targets {
-    /// Everything.
-    All,
-    /// These names: nodes, or what the device calls them.
-    Listed(Vec<String>),
-    /// It has to be asked for each.
-    AskFor(AgentTraits),
-}
-
-/// Tells whether a device can act on a node.
-///
-/// # Errors
-/// Its agent is not installed, or fails.
-pub async fn can_fence(
-    device: &FenceDevice,
-    node: &str,
-    secrets: &Secrets,
-) -> Result<bool, String> {
-    Ok(match targets(device, secrets).await? {
-        Targets::All => true,
-        Targets::Listed(names) => {
-            device::names(device, node) || names.contains(&device::plug(device, node))
-        }
-        Targets::AskFor(traits) => {
-            ask(device, &traits, "status", Some(node), secrets).await.is_ok()
-        }
-    })
-}
-
 /// Asks a device whether it is there.
 ///
 /// # Errors
@@ -104,7 +56,8 @@ pub async fn unfence(
     ask(device, &traits, "on", Some(node), secrets).await
 }
 
-async fn ask(
+/// Runs an action for a tool, with the device's timeout and retries.
+pub(crate) async fn ask(
     device: &FenceDevice,
     traits: &AgentTraits,
     action: &str,
@@ -112,15 +65,21 @@ async fn ask(
     secrets: &Secrets,
 ) -> Result<String, String> {
     let parameters = device::agent_parameters(device, traits, action, target)?;
-    let timeout_ms = device::timeout_ms(device, action, QUESTION_MS);
-    let (device, agent) = (device.id.clone(), device.agent.clone());
-    let action = action.to_owned();
-    run(
-        AgentCall { device, agent, action, parameters, timeout_ms },
-        secrets,
-        std::future::pending(),
-    )
-    .await
+    let timeout_ms = device::timeout_ms(device, traits, action, QUESTION_MS);
+    let mut attempts = device::attempts(device, traits, action);
+    let (device, agent, action) = (device.id.clone(), device.agent.clone(), action.to_owned());
+    let mut call = AgentCall { device, agent, action, parameters, timeout_ms, origin: None };
+    let began = Instant::now();
+    loop {
+        let result = run(call.clone(), secrets, std::future::pending()).await;
+        let used_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
+        call.timeout_ms = timeout_ms.saturating_sub(used_ms).saturating_sub(device::RETRY_PAUSE_MS);
+        attempts -= 1;
+        if result.is_ok() || attempts == 0 || call.timeout_ms == 0 {
+            return result;
+        }
+        tokio::time::sleep(Duration::from_millis(device::RETRY_PAUSE_MS)).await;
+    }
 }
 
 /// Runs an agent, until `stop` completes; returns what it printed.
@@ -132,7 +91,7 @@ pub async fn run(
     secrets: &Secrets,
     stop: impl Future<Output = ()>,
 ) -> Result<String, String> {
-    let AgentCall { device, agent, action, parameters, timeout_ms } = call;
+    let AgentCall { device, agent, action, parameters, timeout_ms, origin: _ } = call;
     let file = fence_agent::find(&agent)?;
     let parameters =
         Parameters::fill(parameters, &device, secrets).map_err(|error| error.to_string())?;

@@ -22,6 +22,7 @@ mod daemons;
 mod database;
 mod document_steps;
 mod failures;
+mod fence_agents;
 mod fencing;
 mod fields;
 mod history;
@@ -76,6 +77,7 @@ fn stories() -> Vec<Story> {
         database::STORIES,
         crashes::STORIES,
         failures::STORIES,
+        fence_agents::STORIES,
         fencing::STORIES,
         quorum::STORIES,
         alerts::STORIES,

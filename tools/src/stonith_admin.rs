@@ -9,7 +9,8 @@ use model::ExitCode;
 use pcs::agent::AgentName;
 use pengine::FenceDevice;
 use status::fencings::{self, Fencing, Outcome};
-use stonithd::agent::{self, Targets};
+use stonithd::agent;
+use stonithd::coverage::{self, Targets};
 use wire::tools::action::{ConfirmOff, Fence, ForgetFencings, Kind};
 
 use client::agent_files;
@@ -242,12 +243,16 @@ fn secrets() -> Secrets {
     Secrets::below(paths.secrets_dir())
 }
 
+/// Returns the devices with the parameters that their rules give on this node.
 fn configured() -> Result<Vec<FenceDevice>, Answer> {
     let document = CibSource::open().and_then(|mut source| source.query()).map_err(|error| {
         fail(error.code(), format!("Could not connect to fencer: {}", error.chain()))
     })?;
     let document = cib::upgrade::to_current(&document).unwrap_or(document);
-    Ok(pengine::fence_devices(&document, status::clock::scheduler().0))
+    let devices = pengine::fence_devices(&document, status::clock::scheduler().0);
+    let local_node = live().ok().and_then(|mut live| live.info().ok()).map(|info| info.local_node);
+    let local_node = local_node.unwrap_or_default();
+    Ok(devices.iter().map(|device| device.on(&local_node).into_owned()).collect())
 }
 
 fn device(id: &str) -> Result<FenceDevice, Answer> {
@@ -260,10 +265,10 @@ fn devices_for(node: &str) -> Result<Said, Answer> {
     let (mut names, mut failures) = (Vec::new(), Vec::new());
     let secrets = secrets();
     for device in configured()? {
-        match wait(agent::can_fence(&device, node, &secrets))? {
-            Ok(true) => names.push(device.id),
-            Ok(false) => {}
-            Err(why) => failures.push(format!("{}: {why}", device.id)),
+        match wait(coverage::can_fence(&device, &[node.to_owned()], &secrets))?.pop() {
+            Some(Ok(true)) => names.push(device.id),
+            Some(Ok(false)) | None => {}
+            Some(Err(why)) => failures.push(format!("{}: {why}", device.id)),
         }
     }
     if names.is_empty() && !failures.is_empty() {
@@ -275,12 +280,12 @@ fn devices_for(node: &str) -> Result<Said, Answer> {
 /// Lists the nodes that a device can fence.
 fn targets(id: &str) -> Result<Said, Answer> {
     let device = device(id)?;
-    match wait(agent::targets(&device, &secrets()))? {
+    match wait(coverage::targets(&device, &secrets()))? {
         Ok(Targets::Listed(names)) => Ok(listed("targets", "targets", &names)),
         Ok(Targets::All) => {
             Ok(Said { text: format!("{id} can fence every node\n"), xml: Vec::new() })
         }
-        Ok(Targets::AskFor(_)) => Err(fail(
+        Ok(Targets::Unlisted) => Err(fail(
             ExitCode::Error,
             format!("{id} has no list of its targets; `{TOOL} --list NODE` asks for one of them"),
         )),

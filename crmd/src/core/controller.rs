@@ -4,7 +4,7 @@
 //! [`super::planning`], [`super::carrying`], [`super::results`]. Whatever an event changed, what
 //! follows from it (asking for a plan, sending what may begin) happens once, at its end.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
@@ -16,8 +16,8 @@ use super::in_flight::Operations;
 use super::interface::{Duty, Effect, Event, Identity, Now, Wish};
 use super::journal::{JournalEntry, What};
 use super::state::{
-    Configuration, Fencings, Mandate, Members, NodeAttributes, Planning, Records, SHUTDOWN,
-    StatusSection, Transition, Urgency,
+    Configuration, Fencings, Mandate, Members, NodeAttributes, Planning, Quarantines, Records,
+    SHUTDOWN, StatusSection, Transition, Urgency,
 };
 use super::status::{StatusChange, StatusUpdate};
 use super::waiting::{self, Waiting};
@@ -42,6 +42,9 @@ pub struct Controller {
     pub(super) transition: Option<Transition>,
     pub(super) in_flight: Operations,
     pub(super) fencings: Fencings,
+    /// The nodes that any member's fencer is fencing.
+    pub(super) being_fenced: BTreeSet<NodeId>,
+    pub(super) quarantines: Quarantines,
 }
 
 impl Controller {
@@ -63,6 +66,8 @@ impl Controller {
             transition: None,
             in_flight: Operations::default(),
             fencings: Fencings::default(),
+            being_fenced: BTreeSet::new(),
+            quarantines: Quarantines::default(),
         }
     }
 
@@ -94,6 +99,7 @@ impl Controller {
             Event::LeaveAsked { node } => self.leave_asked(now, node, out),
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),
+            Event::BeingFenced(nodes) => self.set_being_fenced(now, nodes, out),
             Event::Unfenced { node, boot } => self.unfenced(now, node, boot, out),
             Event::FencingFailed { node, boot, ends_boot, reason } => {
                 self.fencing_failed(now, node, (boot, ends_boot), reason, out);
@@ -115,6 +121,7 @@ impl Controller {
         self.forget_removed(now, out);
         self.check_operations(now, out);
         self.retry_fencing(now);
+        self.advance_quarantines(now, out);
         self.repeat_proposals(now, out);
         self.note_added(now, out);
         self.wish(now, out);
@@ -193,7 +200,10 @@ impl Controller {
         for (node, member) in self.members.all() {
             if member.is_silent() {
                 list.push(Waiting::Silent { node: self.name(node) });
+            } else if self.is_quarantined(node) {
+                list.push(Waiting::Quarantine { node: self.name(node) });
             } else if self.duty() == Duty::Dc
+                && !self.is_being_fenced(node)
                 && !self.members.is_leaving(node)
                 && !member.is_dismissed()
                 && !self.may_start(node)
@@ -412,5 +422,6 @@ impl Controller {
     pub(super) fn may_start(&self, node: NodeId) -> bool {
         let member = self.view.members.get(&node);
         member.is_some_and(|member| self.records.may_start(node, member.boot))
+            && !self.is_being_fenced(node)
     }
 }

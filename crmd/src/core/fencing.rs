@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{BootId, NodeId};
+use model::{BootId, NodeId, Safeguard};
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
@@ -45,6 +45,9 @@ impl Controller {
                 Some(_) | None => {}
             }
         }
+        if let Some(began) = self.defer_unfencing(node).filter(|_| verb == "on") {
+            return began;
+        }
         let (boot, ends_boot) = (self.boot_to_fence(node), verb != "on");
         if let Some(under_way) = self.fencings.get_mut(node, boot, ends_boot) {
             // one for an earlier boot would prove nothing of this one
@@ -65,6 +68,22 @@ impl Controller {
         let delay_ms = delay.unwrap_or(0).saturating_mul(1000);
         out.push(Effect::Fence { node, boot, action: verb, delay_ms });
         Began::InFlight
+    }
+
+    /// Returns the result of an unfencing that must not be requested now, because the node may run resources that are
+    /// active elsewhere.
+    fn defer_unfencing(&self, node: NodeId) -> Option<Began> {
+        let member = self.members.get(node).filter(|_| Safeguard::UnfenceAfterStop.is_enabled())?;
+        if member.is_joining() {
+            Some(Began::NotYet)
+        } else if self.is_quarantined(node) {
+            // The probes are ordered after the unfencing. They run without it.
+            Some(Began::Done)
+        } else {
+            // A coordinator cannot read in the log whether the other side has fenced this node.
+            let is_in_doubt = self.duty() == Duty::Coordinator && self.may_run_anything(node);
+            (!member.has_joined() || is_in_doubt).then_some(Began::Failed)
+        }
     }
 
     /// Tells whether a node is back in another boot than the one that may run resources, and runs none

@@ -142,6 +142,8 @@ pub enum Event {
         /// Who says so and why it is to be believed.
         proof: String,
     },
+    /// The nodes that any member's fencer is fencing.
+    BeingFenced(BTreeSet<NodeId>),
     /// A node was switched on, or has its storage back.
     Unfenced {
         /// Who.

@@ -13,7 +13,7 @@ use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState, Watchdog};
 use super::interface::{Duty, Effect, Now};
 use super::journal::What;
-use super::state::{Fencings, MemberState, SHUTDOWN, Urgency};
+use super::state::{Fencings, MemberState, Quarantines, SHUTDOWN, Urgency};
 use super::status::{self, Presence, StatusChange};
 
 impl Controller {
@@ -59,6 +59,7 @@ impl Controller {
         self.transition = None;
         self.in_flight.clear();
         self.fencings = Fencings::default();
+        self.quarantines = Quarantines::default();
         // who is leaving is known by the attribute, which every member has
         let attributes = &self.attributes;
         let leaving = attributes.nodes().filter(|node| attributes.get(*node, SHUTDOWN).is_some());
@@ -438,7 +439,8 @@ impl Controller {
             };
             record.boot == boot && !gives_way
         });
-        if self.duty() == Duty::Dc && !is_recorded && !goes && !is_on_its_way {
+        let is_due = !is_recorded && !goes && !is_on_its_way && !self.awaits_admission(node);
+        if self.duty() == Duty::Dc && is_due {
             let record = NodeRecord::new(node, boot, RecordState::Active);
             self.propose(now, NodeRecord { watchdog, ..record }, out);
         }

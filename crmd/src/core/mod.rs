@@ -1,7 +1,7 @@
 //! The controller's decisions: no clock, no files, no processes. ARCHITECTURE.md has the contract.
 //!
 //! [`controller`] is the machine: members come ([`members`]), plans are asked for ([`planning`])
-//! and carried out ([`carrying`]), nodes are fenced ([`fencing`]), results are recorded and failures
+//! and carried out ([`carrying`]), nodes are fenced ([`fencing`]) and readmitted ([`quarantine`]), results are recorded and failures
 //! counted ([`results`]), nodes leave ([`leaving`]).
 //!
 //! What the controller keeps is in [`state`], and in [`in_flight`] what executors were sent; the
@@ -25,6 +25,7 @@ mod leaving;
 mod members;
 pub mod options;
 mod planning;
+mod quarantine;
 mod results;
 pub mod runner;
 mod sight;

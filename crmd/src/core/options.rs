@@ -14,6 +14,8 @@ pub struct Options {
     pub fencing_attempts: u32,
     /// Whether a lost node can be fenced: there is a fence device, or nodes have watchdogs.
     pub can_fence: bool,
+    /// Whether nodes must be unfenced before resources start there.
+    pub unfencing: bool,
     /// `no-quorum-policy`.
     pub no_quorum_policy: String,
     /// `maintenance-mode`.
@@ -73,6 +75,7 @@ impl Options {
                     .into_iter()
                     .flat_map(Element::descendants)
                     .any(|e| e.name() == "primitive" && e.get("class") == Some("stonith")),
+            unfencing: options.fencing && pengine::unfencing_provided(config),
             no_quorum_policy: get("no-quorum-policy")
                 .map_or_else(|| "stop".to_owned(), |policy| policy.to_ascii_lowercase()),
             maintenance: options.maintenance,

@@ -173,6 +173,7 @@ impl Controller {
         self.transition = Some(Transition::new(plan, number, graph, asked.early_results));
         self.withdraw_unwanted(out);
         self.forget_needless_fencings(out);
+        self.note_quarantine_probes();
         for reason in asked.overtaken {
             // begin with this plan, and make another one for what it did not know
             self.carry_on(now, out);

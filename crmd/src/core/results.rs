@@ -203,7 +203,13 @@ impl Controller {
             self.want_plan(now, Urgency::Soon, format!("{what} works again"));
             return;
         }
-        let Some(under_way) = under_way else { return };
+        let Some(under_way) = under_way else {
+            if record.action == AgentAction::Stop {
+                // The executor has stopped the resource by itself, for example because its log was void.
+                self.want_plan(now, Urgency::Soon, format!("{what} was not planned"));
+            }
+            return;
+        };
         if let Some(transition) = self.transition.as_mut().filter(|_| under_way.outdated) {
             transition.follow_up = Some(format!("{what} had begun before its plan"));
             return;

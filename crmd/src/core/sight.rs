@@ -8,7 +8,7 @@ use model::{AgentAction, NodeId};
 use super::controller::Controller;
 use super::entry::RecordState;
 use super::history::find_mut;
-use super::state::SHUTDOWN;
+use super::state::{QuarantineStage, SHUTDOWN};
 use super::status::{self, Presence, StatusChange};
 
 impl Controller {
@@ -28,6 +28,7 @@ impl Controller {
     ///
     /// A fence device that cuts off storage leaves its target here. What that ran is served elsewhere, and
     /// would be restarted there with each plan because it is active twice. So the target is shown as gone.
+    /// [`super::quarantine`] describes a target that was lost and has returned.
     pub(super) fn status_for_planning(&self) -> Arc<Element> {
         let mut section = Arc::clone(self.status());
         for (node, member) in self.members.all().filter(|(_, member)| member.is_silent()) {
@@ -39,9 +40,16 @@ impl Controller {
                 status::apply(section, &StatusChange::Attribute { node, set, name, value });
             }
         }
-        for node in self.view.members.keys().copied().filter(|node| self.is_cut_off(*node)) {
-            let (name, presence) = (self.name(node), Presence::Down);
+        let is_out = |node: &NodeId| self.is_cut_off(*node) || self.is_quarantined(*node);
+        for node in self.view.members.keys().copied().filter(is_out) {
             let section = Arc::make_mut(&mut section);
+            if self.quarantines.stage(node).is_some_and(|stage| *stage != QuarantineStage::Stopping)
+            {
+                let (set, name, value) = (None, "standby".to_owned(), Some("true".to_owned()));
+                status::apply(section, &StatusChange::Attribute { node, set, name, value });
+                continue;
+            }
+            let (name, presence) = (self.name(node), Presence::Down);
             status::apply(section, &StatusChange::ForgetHistory { node });
             status::apply(section, &StatusChange::Node { node, name, presence });
         }
@@ -55,7 +63,7 @@ impl Controller {
     }
 
     /// Tells whether a member was confirmed off by a device that has left it running.
-    fn is_cut_off(&self, node: NodeId) -> bool {
+    pub(super) fn is_cut_off(&self, node: NodeId) -> bool {
         self.records.get(node).is_some_and(|record| {
             record.state == RecordState::Fenced
                 && record.stays
@@ -95,6 +103,24 @@ pub fn is_active(section: &Element, node: NodeId, resource: &str) -> bool {
                 | ("monitor", Some("8"))
         )
     })
+}
+
+/// Returns `true` unless the last operation of each resource in a node's `<lrm>` element shows that it is stopped.
+pub(super) fn may_be_active(lrm: &Element) -> bool {
+    let is_stopped = |last: &Element| {
+        let result = (last.get("operation").unwrap_or_default(), last.get("rc-code"));
+        let is_probe = last.get("interval") == Some("0");
+        // 7 is "not running", and 5 is "not installed".
+        matches!(result, ("stop", Some("0")) | ("monitor", Some("7")))
+            || (is_probe && result == ("monitor", Some("5")))
+    };
+    let histories = lrm.descendants().filter(|one| one.name() == "lrm_resource");
+    histories.filter_map(|history| newest(history, tells_role)).any(|last| !is_stopped(last))
+}
+
+/// Returns `true` if any operation of a resource has ended on a node.
+pub(super) fn has_history(section: &Element, node: NodeId, resource: &str) -> bool {
+    history(section, node, resource).is_some_and(|history| newest(history, tells_role).is_some())
 }
 
 /// Returns what is known of a resource on a node.

@@ -74,6 +74,11 @@ pub enum Waiting {
         /// Whose.
         node: NodeName,
     },
+    /// A node has returned without a reboot after it was cut off from its storage or network.
+    Quarantine {
+        /// The node.
+        node: NodeName,
+    },
     /// A node is leaving; its resources are being stopped.
     Leaving {
         /// Who.
@@ -163,6 +168,10 @@ impl fmt::Display for Waiting {
             Self::StillHere { node } => write!(
                 f,
                 "{node} was fenced, and its heartbeats still arrive: its fence device cuts off storage or network, and not the power. Nothing is started there; reboot {node} to bring it back"
+            ),
+            Self::Quarantine { node } => write!(
+                f,
+                "{node} was fenced and has returned without a reboot. It is unfenced when all its resources have stopped; if one cannot be stopped, reboot {node}"
             ),
             Self::Leaving { node, stuck } if stuck.is_empty() => {
                 write!(f, "{node} is leaving; its resources are being stopped")

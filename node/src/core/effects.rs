@@ -208,7 +208,7 @@ impl NodeCore {
             self.tell_nodelist(now, names);
             let view = std::mem::take(&mut self.view);
             self.view = self.renamed(view);
-            self.tell_controller(now, controller::Event::View(self.view.clone()));
+            self.admit_members(now);
         }
         self.tell_fencer(now, stonithd::core::Event::Config(config));
         self.end_decisions(out);

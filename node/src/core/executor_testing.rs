@@ -95,11 +95,11 @@ impl Executor {
                 if !keeps_authority {
                     self.highest = Authority::default();
                 }
-                self.records.clear();
-                for resource in std::mem::take(&mut self.active) {
-                    self.done.push(format!("stop {resource}"));
-                }
-                Vec::new()
+                let active =
+                    self.records.values().filter(|one| self.active.contains(&one.resource));
+                let stops: BTreeMap<ResourceId, Operation> =
+                    active.map(|record| (record.resource.clone(), own_stop(record))).collect();
+                stops.values().map(|stop| self.execute(now, stop)).collect()
             }
             ExecutorCommand::Acknowledge { .. } | ExecutorCommand::Policy(_) => Vec::new(),
         }
@@ -152,5 +152,20 @@ impl Executor {
     pub(super) fn report(&mut self, record: OpRecord) -> ExecutorReport {
         self.reports += 1;
         ExecutorReport::Result { report: self.reports, record }
+    }
+}
+
+/// Returns the stop that an executor runs on its own initiative.
+fn own_stop(record: &OpRecord) -> Operation {
+    Operation {
+        resource: record.resource.clone(),
+        agent: record.agent.clone(),
+        action: AgentAction::Stop,
+        interval_ms: 0,
+        timeout_ms: 20_000,
+        start_delay_ms: 0,
+        parameters: BTreeMap::new(),
+        transition_key: "0:0:0:00000000-0000-0000-0000-000000000000".to_owned(),
+        node: String::new(),
     }
 }

@@ -5,10 +5,12 @@
 //! then: its plan has the other node fenced. From the request to the result nothing counts that the
 //! other node's log says. Then this node becomes the only voter, and the DC.
 
+use std::collections::BTreeSet;
+
 use crmd::core::entry::{NodeRecord, RecordState, Watchdog};
 use crmd::core::{self as controller, Now};
 use membership::raft;
-use model::{BootId, ExitCode, NodeId, NodeName};
+use model::{BootId, ExitCode, NodeId, NodeName, View};
 use stonithd::core::{
     Action, ClientId, Effect, Event, Guard, Message, Record, Request, State, Target,
 };
@@ -39,6 +41,7 @@ impl NodeCore {
                 self.alert_of_fencing(now, &record, out);
                 self.fencing_ended(now, &record);
             }
+            Effect::TargetsChanged => self.admit_members(now),
             Effect::Answer { client, result } => {
                 let outcome = match result {
                     Ok(message) => Outcome { message, ..Outcome::done() },
@@ -47,6 +50,37 @@ impl NodeCore {
                 out.push(Output::Reply { id: ToolId(client.0), outcome });
             }
             Effect::Warn(text) => out.push(Output::Warn(text)),
+        }
+    }
+
+    /// Tells the controller the view and the nodes that are being fenced. See [`super::state::Admitted`].
+    pub(super) fn admit_members(&mut self, now: Now) {
+        let targets: BTreeSet<NodeId> = self.fencer.targets().filter_map(|one| one.node).collect();
+        let is_target = |node| targets.contains(&node);
+        let view = self.admitted.filter(self.view.clone(), self.settings.me, is_target);
+        if self.admitted.replace(&view) {
+            self.tell_controller(now, controller::Event::View(view));
+        }
+        self.tell_controller(now, controller::Event::BeingFenced(targets));
+    }
+
+    /// Tells the DC that a lost node has rebooted while an agent is still acting on it. The node's resources can then
+    /// start elsewhere without waiting for that agent.
+    pub(super) fn confirm_rebooted(&mut self, now: Now, former: &View) {
+        let rebooted = |target: &Target| {
+            let member = self.view.members.get(&target.node?)?;
+            let is_new = !former.has_boot(member.id, member.boot) && target.boot? != member.boot;
+            let proof = format!("{} has started again since", target.name);
+            is_new.then_some(controller::Event::Fenced {
+                node: member.id,
+                boot: target.boot,
+                proof,
+            })
+        };
+        if self.duty() == controller::interface::Duty::Dc {
+            for event in self.fencer.targets().filter_map(rebooted).collect::<Vec<_>>() {
+                self.tell_controller(now, event);
+            }
         }
     }
 
@@ -149,9 +183,20 @@ impl NodeCore {
 
     /// An operator wants a node fenced.
     pub(super) fn fence_for_tool(&mut self, now: Now, id: ToolId, client: String, wish: FenceWish) {
+        let target = self.target(&wish.target);
+        let is_cut_off = target.node.is_some_and(|node| self.controller.must_stay_cut_off(node));
+        if wish.action == Action::On && is_cut_off {
+            let name = &target.name;
+            let why = format!(
+                "{name} was cut off from its storage or network and may still run resources that are active \
+                 elsewhere; reboot {name}, and the cluster unfences it"
+            );
+            let (client, result) = (ClientId(id.0), Err(why));
+            return self.queue.push_back(Work::Fencer(Effect::Answer { client, result }));
+        }
         let usual_ms = self.fencer.timeout_ms();
         let request = Request {
-            target: self.target(&wish.target),
+            target,
             action: wish.action,
             client,
             reason: "an operator wants it".to_owned(),

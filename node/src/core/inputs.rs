@@ -81,8 +81,9 @@ impl NodeCore {
             self.questions.forget_nodes(&lost);
             self.forget_leavers();
         }
-        self.tell_fencer(now, stonithd::core::Event::View(view.clone()));
-        self.tell_controller(now, controller::Event::View(view));
+        self.tell_fencer(now, stonithd::core::Event::View(view));
+        self.admit_members(now);
+        self.confirm_rebooted(now, &known);
         self.tell_guards(now);
     }
 

@@ -24,8 +24,8 @@ use super::journal::Journal;
 use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::state::{
-    GoingAlone, Leaving, Listening, Mandate, OwnExecutor, Policy, Postponed, Questions, Requests,
-    StoppedLog, ToldFencings, Unwritten,
+    Admitted, GoingAlone, Leaving, Listening, Mandate, OwnExecutor, Policy, Postponed, Questions,
+    Requests, StoppedLog, ToldFencings, Unwritten,
 };
 use super::store::Store;
 use super::work::Jobs;
@@ -60,6 +60,7 @@ pub struct NodeCore {
     pub(super) leaving: Leaving,
     pub(super) going_alone: GoingAlone,
     pub(super) listening: Listening,
+    pub(super) admitted: Admitted,
     /// What was decided without quorum and is not written yet.
     pub(super) unwritten: Unwritten,
     /// Nodes whose old `cib.xml` was refused because it cannot be used.
@@ -133,6 +134,7 @@ impl NodeCore {
             questions: Questions::new(settings.salt),
             postponed: Postponed::default(),
             leaving: Leaving::default(),
+            admitted: Admitted::default(),
             going_alone: GoingAlone::default(),
             listening: Listening::new(),
             unwritten: Unwritten::default(),
@@ -210,6 +212,9 @@ impl NodeCore {
             }
             Input::FenceAgentDescribed { agent, traits } => {
                 self.tell_fencer(now, stonithd::core::Event::Described { agent, traits });
+            }
+            Input::FenceAgentInherited { run, origin } => {
+                self.tell_fencer(now, stonithd::core::Event::Inherited { run, origin });
             }
             Input::FenceAgentEnded { run, result } => {
                 self.tell_fencer(now, stonithd::core::Event::AgentEnded { run, result });

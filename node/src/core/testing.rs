@@ -87,6 +87,8 @@ pub(crate) struct Cluster {
     pub(super) devices_work: bool,
     /// Devices take away storage, and leave their targets running.
     pub(super) cuts_storage: bool,
+    /// If set, fence agents do not end by themselves. Holds the node and the number of each run.
+    pub(super) slow_agents: Option<Vec<(NodeId, u64)>>,
 }
 
 impl Cluster {
@@ -160,6 +162,7 @@ impl Cluster {
             fenced: Vec::new(),
             devices_work: true,
             cuts_storage: false,
+            slow_agents: None,
         }
     }
 
@@ -512,10 +515,12 @@ impl Cluster {
                     let traits = Ok(AgentTraits::default());
                     own.push(Input::FenceAgentDescribed { agent, traits });
                 }
-                Output::RunFenceAgent { run, call } => {
-                    let result = self.use_device(&call);
-                    own.push(Input::FenceAgentEnded { run, result });
-                }
+                Output::RunFenceAgent { run, call } => match &mut self.slow_agents {
+                    Some(running) => running.push((id, run)),
+                    None => {
+                        own.push(Input::FenceAgentEnded { run, result: self.use_device(&call) })
+                    }
+                },
                 Output::Warn(text) => self.host(id).warnings.push(text),
                 Output::Leave { in_order } => {
                     self.host(id).left = true;

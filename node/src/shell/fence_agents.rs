@@ -1,4 +1,5 @@
-//! Fence agents run as children of the node daemon: a hanging executor cannot prevent a fencing.
+//! Runs fence agents for the fencer. They do not pass through the executor, so a hanging executor cannot prevent a
+//! fencing.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +9,13 @@ use exec::secrets::Secrets;
 use model::Paths;
 use stonithd::agent;
 use stonithd::core::AgentCall;
+use stonithd::runner::{self, Inherited, Run};
 
 use crate::core::Input;
 
 /// Starts agents and tells how they end.
 pub(super) struct FenceAgents {
-    secrets: Secrets,
+    paths: Paths,
     ended: mpsc::UnboundedSender<Input>,
     inputs: mpsc::UnboundedReceiver<Input>,
     /// By which those that run can be ended.
@@ -21,14 +23,20 @@ pub(super) struct FenceAgents {
 }
 
 impl FenceAgents {
+    /// Takes over the agents that an earlier incarnation of the node daemon started.
     pub(super) fn new(paths: &Paths) -> Self {
         let (ended, inputs) = mpsc::unbounded_channel();
-        Self {
-            secrets: Secrets::below(paths.secrets_dir()),
-            ended,
-            inputs,
-            running: BTreeMap::new(),
+        let mut agents = Self { paths: paths.clone(), ended, inputs, running: BTreeMap::new() };
+        for Inherited { run, origin, timeout_ms } in runner::inherit(paths) {
+            let (device, action) = (origin.call.device.clone(), origin.call.action.to_string());
+            tracing::info!(
+                "'{action}' of {device} was started before this node daemon, which waits for its result"
+            );
+            let _receiver_is_ours = agents.ended.send(Input::FenceAgentInherited { run, origin });
+            let result = Run::new(paths, run).resume(timeout_ms, agents.stop_signal(run));
+            agents.report(run, device, action, result);
         }
+        agents
     }
 
     /// Returns what an agent said next.
@@ -57,21 +65,42 @@ impl FenceAgents {
     }
 
     pub(super) fn run(&mut self, run: u64, call: AgentCall) {
+        let (device, action) = (call.device.clone(), call.action.clone());
+        let (files, stop) = (Run::new(&self.paths, run), self.stop_signal(run));
+        let secrets = Secrets::below(self.paths.secrets_dir());
+        self.report(run, device, action, async move {
+            match call.origin {
+                Some(_) => files.start(call, &secrets, stop).await,
+                None => agent::run(call, &secrets, stop).await,
+            }
+        });
+    }
+
+    /// Returns a future that completes when the run is stopped.
+    fn stop_signal(&mut self, run: u64) -> impl Future<Output = ()> + use<> {
         let (stop, stopped) = oneshot::channel();
         self.running.insert(run, stop);
-        let stopped = async {
+        async {
             if stopped.await.is_err() {
                 std::future::pending().await
             }
-        };
-        let (ended, secrets) = (self.ended.clone(), self.secrets.clone());
+        }
+    }
+
+    /// Waits for a result in the background, logs it and passes it to the fencer.
+    fn report(
+        &self,
+        run: u64,
+        device: String,
+        action: String,
+        result: impl Future<Output = Result<String, String>> + Send + 'static,
+    ) {
+        let ended = self.ended.clone();
         tokio::spawn(async move {
-            let (device, agent, action) =
-                (call.device.clone(), call.agent.clone(), call.action.clone());
-            let result = agent::run(call, &secrets, stopped).await;
+            let result = result.await;
             match &result {
-                Ok(_) => tracing::info!(device, agent, "'{action}' is done"),
-                Err(why) => tracing::warn!(device, agent, "'{action}' failed: {why}"),
+                Ok(_) => tracing::info!(device, "'{action}' is done"),
+                Err(why) => tracing::warn!(device, "'{action}' failed: {why}"),
             }
             let _told = ended.send(Input::FenceAgentEnded { run, result });
         });

@@ -10,6 +10,7 @@ use status::durations::{Durations, durations};
 use status::events::Event;
 use status::{clock, event_files};
 
+use super::fence_coverage::{self, Uncovered};
 use super::findings::ClusterFacts;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
@@ -51,6 +52,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
         explained: &explained.resources,
         info: &info,
         stops: &stops(),
+        uncovered: &uncovered(&document, &info.local_node, &names)?,
         hosts: &facts,
         asked_ms: (asked, answered),
     };
@@ -70,6 +72,16 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
         });
     }
     if findings.is_empty() { Ok(()) } else { Err(Failure::Reported) }
+}
+
+/// Returns the nodes that no device can fence. Only root can run the agents with their secrets.
+fn uncovered(document: &Element, local_node: &str, nodes: &[String]) -> Cli<Vec<Uncovered>> {
+    let devices = pengine::fence_devices(document, clock::scheduler().0);
+    if devices.is_empty() || nodes.len() < 2 || !nix::unistd::geteuid().is_root() {
+        return Ok(Vec::new());
+    }
+    let secrets = exec::secrets::Secrets::below(hosts::paths().secrets_dir());
+    hosts::run(fence_coverage::uncovered(document, &devices, (local_node, nodes), &secrets))
 }
 
 /// Returns how long the stops of each resource took.

@@ -13,6 +13,8 @@ use status::fencings::Outcome;
 use status::live::{LiveInfo, LiveNode};
 use status::order_circle::Circle;
 
+use super::fence_coverage::Uncovered;
+
 /// Clocks may differ by so much; the logs of two nodes cannot be compared otherwise.
 const CLOCKS_MS: i64 = 2_000;
 
@@ -41,6 +43,8 @@ pub(super) struct ClusterFacts<'a> {
     pub(super) info: &'a LiveInfo,
     /// How long the stops of each resource took, as far as the journal knows.
     pub(super) stops: &'a BTreeMap<String, Durations>,
+    /// The nodes that no device can fence.
+    pub(super) uncovered: &'a [Uncovered],
     /// What the hosts say of themselves, or why they do not.
     pub(super) hosts: &'a BTreeMap<String, Result<HostFacts, String>>,
     /// The time here when they were asked, and when all had answered.
@@ -91,6 +95,21 @@ impl ClusterFacts<'_> {
             all.push(finding(text, remedy));
         } else if !can_fence {
             all.push(finding("there is no fence device, so nothing starts", CREATE_DEVICE));
+        }
+        let has_watchdog = options.get("have-watchdog").is_some_and(|text| model::is_true(text));
+        let has_fallback =
+            has_watchdog && options.get("stonith-watchdog-timeout").is_none_or(|text| text != "0");
+        for Uncovered { node, obstacles } in
+            self.uncovered.iter().filter(|_| !is_off && !has_fallback)
+        {
+            let text = format!(
+                "no fence device can fence {node}, so its resources are not recovered if it is lost"
+            );
+            let text = [&[text], &obstacles[..]].concat().join("; ");
+            all.push(finding(
+                text,
+                format!("correct or create a device until 'stonith_admin --list {node}' names it"),
+            ));
         }
         let worked = self.info.fencings.iter().filter(|one| one.outcome == Outcome::Done);
         let worked: Vec<&String> = worked.flat_map(|one| &one.devices).collect();
@@ -335,6 +354,7 @@ mod tests {
             explained: &explained.resources,
             info,
             stops,
+            uncovered: &[],
             hosts: &BTreeMap::from([("ser2".to_owned(), Ok(facts))]),
             asked_ms: (100_000, 100_100),
         };

@@ -3,6 +3,7 @@
 pub(crate) mod cib;
 pub(crate) mod config;
 mod doctor;
+mod fence_coverage;
 mod findings;
 pub(crate) mod nodes;
 pub(crate) mod plan;

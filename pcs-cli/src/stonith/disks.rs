@@ -100,7 +100,7 @@ fn open(
     let peers = hosts::peers(&hosts::known_hosts()?, nodes)?;
     let peers = reachable(context, peers)?;
     let fields = |peer: &RemoteHost| {
-        let mut parameters = device.parameters.clone();
+        let mut parameters = device.on(&peer.name).parameters.clone();
         parameters.insert(PARAMETER.to_owned(), disks.to_owned());
         let (device, agent) = (device.id.clone(), device.agent.clone());
         let wanted = DisksToOpen { device, agent, parameters, node: peer.name.clone() };

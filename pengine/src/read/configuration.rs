@@ -479,7 +479,7 @@ impl Unpacked {
 
 /// Tells whether nodes are unfenced: there is a device that switches them on, or a resource that wants
 /// it done.
-pub(crate) fn unfencing_provided(document: &Element) -> bool {
+pub fn unfencing_provided(document: &Element) -> bool {
     let has = |section: &str, names: &[&str]| {
         document.at(&["configuration", section]).is_some_and(|section| {
             let sets = section.descendants().filter(|one| one.name() == "meta_attributes");

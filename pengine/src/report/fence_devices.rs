@@ -1,15 +1,14 @@
 //! The fence devices of a configuration, for the fencer: it must know them as the scheduler does.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use model::{Score, WallTime};
 
 use crate::basics::index::{NodeIx, ResourceIx};
-use crate::basics::pairs;
 use crate::basics::plan::Options;
 use crate::basics::role::Role;
-use crate::basics::rules::Pairs;
 use crate::constraints::apply;
 use crate::constraints::constrained::Constrained;
 use crate::read::{configuration, unpacked};
@@ -25,12 +24,26 @@ pub struct FenceDevice {
     pub agent: String,
     /// Its parameters, those for the fencer (`pcmk_…`) among them.
     pub parameters: BTreeMap<String, String>,
+    /// The parameters on each node where rules make them differ from `parameters`.
+    pub parameters_by_node: BTreeMap<String, BTreeMap<String, String>>,
+    /// The time at which a rule with a date changes the parameters.
+    pub valid_until: Option<WallTime>,
     /// Devices of a higher priority are tried first.
     pub priority: i64,
     /// The nodes that may not use it: a location constraint forbids it.
     pub forbidden_on: BTreeSet<String>,
     /// It takes away storage or network, and gives it back before resources start (`provides=unfencing`).
     pub unfences: bool,
+}
+
+impl FenceDevice {
+    /// Returns the device with the parameters that its agent gets on a node.
+    pub fn on(&self, node: &str) -> Cow<'_, Self> {
+        match self.parameters_by_node.get(node) {
+            Some(own) => Cow::Owned(Self { parameters: own.clone(), ..self.clone() }),
+            None => Cow::Borrowed(self),
+        }
+    }
 }
 
 /// Returns the fence devices that are not disabled, those of a higher priority first.
@@ -83,10 +96,18 @@ pub fn unfencing_digests(
 
 fn device(all: &Constrained, index: ResourceIx) -> FenceDevice {
     let one = &all.cluster[index];
-    let mut parameters = Pairs::new();
-    let context = all.cluster.context();
-    pairs::collect(&one.xml, "instance_attributes", &context, None, &mut parameters, &mut None);
+    let mut next_change = None;
+    let mut parameters_on = |node: Option<NodeIx>| -> BTreeMap<String, String> {
+        let pairs = all.cluster.parameters_at(index, node, &mut next_change);
+        pairs.iter().map(|(name, value)| (name.clone(), value.clone())).collect()
+    };
+    let parameters = parameters_on(None);
     let nodes = (0..all.cluster.nodes.len()).map(NodeIx::at);
+    let parameters_by_node = nodes
+        .clone()
+        .map(|node| (all.cluster[node].name.clone(), parameters_on(Some(node))))
+        .filter(|(_, own)| *own != parameters)
+        .collect();
     let is_forbidden = |node: &NodeIx| {
         !all.scores.allowed(index, *node) || all.scores.get(index, *node) == Score::MINUS_INFINITY
     };
@@ -94,7 +115,9 @@ fn device(all: &Constrained, index: ResourceIx) -> FenceDevice {
     FenceDevice {
         id: id.to_owned(),
         agent: one.kind().to_owned(),
-        parameters: parameters.iter().map(|(name, value)| (name.clone(), value.clone())).collect(),
+        parameters,
+        parameters_by_node,
+        valid_until: next_change.map(WallTime::from_secs),
         priority: one.priority,
         forbidden_on: nodes
             .filter(is_forbidden)
@@ -137,11 +160,41 @@ mod tests {
                 id: "f".into(),
                 agent: "fence_x".into(),
                 parameters: [("ip".into(), "10.0.0.1".into())].into(),
-                priority: 0,
                 forbidden_on: ["ser1".into()].into(),
-                unfences: false,
+                ..FenceDevice::default()
             }]
         );
+    }
+
+    #[test]
+    fn rules_give_each_node_its_own_parameters() {
+        let set = |node: &str| {
+            format!(
+                "<instance_attributes id='i{node}'><rule id='r{node}' score='1'><expression id='e{node}' \
+                 attribute='#uname' operation='eq' value='{node}'/></rule>\
+                 <nvpair id='n{node}' name='login' value='of-{node}'/></instance_attributes>"
+            )
+        };
+        let sets = [set("ser1"), set("ser2")].concat();
+        let found = devices(
+            &format!("<primitive id='f' class='stonith' type='fence_x'>{sets}</primitive>"),
+            "",
+        );
+        for node in ["ser1", "ser2"] {
+            assert_eq!(found[0].on(node).parameters["login"], format!("of-{node}"));
+        }
+    }
+
+    #[test]
+    fn parameters_are_valid_until_a_rule_with_a_date_changes() {
+        let found = devices(
+            "<primitive id='f' class='stonith' type='fence_x'><instance_attributes id='i'><rule id='r' score='1'>\
+             <date_expression id='d' operation='gt' start='1970-01-02 00:00:00Z'/></rule>\
+             <nvpair id='n' name='login' value='new'/></instance_attributes></primitive>",
+            "",
+        );
+        assert!(found[0].parameters.is_empty());
+        assert_eq!(found[0].valid_until, Some(WallTime::from_secs(86_401)));
     }
 
     #[test]

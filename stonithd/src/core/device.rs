@@ -1,4 +1,4 @@
-//! What the parameters of a fence device mean to the fencer (`pcmk_…`), and what its agent is given.
+//! The parameters of a fence device that the fencer reads (`pcmk_…`), and the input of its agent.
 
 use std::collections::BTreeSet;
 
@@ -11,8 +11,11 @@ use super::request::Action;
 /// The parameters that take the target, the usual one first.
 const HOST_ARGUMENTS: [&str; 2] = ["port", "plug"];
 
-/// How often a device is tried where its parameters don't say.
-const TRIES: u32 = 2;
+/// The default number of attempts of an action.
+const ATTEMPTS: u32 = 2;
+
+/// The pause between two attempts.
+pub(crate) const RETRY_PAUSE_MS: u64 = 1_000;
 
 /// What an agent's metadata tells.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,6 +31,11 @@ pub struct AgentTraits {
 }
 
 impl AgentTraits {
+    /// Returns `true` if the metadata lists actions, and this action is not among them.
+    fn lacks(&self, action: &str) -> bool {
+        !self.actions.is_empty() && !self.actions.contains(action)
+    }
+
     /// Reads them out of the metadata.
     ///
     /// # Errors
@@ -97,6 +105,66 @@ pub(crate) fn host_check(device: &FenceDevice, traits: &AgentTraits) -> HostChec
     }
 }
 
+/// The result of checking whether a device can act on a target.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Coverage {
+    Yes,
+    No,
+    /// The agent failed, for this reason.
+    Unknown(String),
+    /// The check needs the output of the agent's `list`.
+    NeedsList,
+    /// The check needs the result of the agent's `status` for the target.
+    NeedsStatus,
+}
+
+/// Checks whether a device can act on a target, given the results of `list` and `status` that are known so far.
+///
+/// The fencer, `stonith_admin --list` and the doctor all use this function, so they agree.
+pub(crate) fn coverage(
+    device: &FenceDevice,
+    traits: &AgentTraits,
+    target: &str,
+    list: Option<Result<&BTreeSet<String>, &str>>,
+    status: Option<Result<(), &str>>,
+) -> Coverage {
+    let answer = |can| if can { Coverage::Yes } else { Coverage::No };
+    let by_status = |list_failure: Option<&str>| match (status, list_failure) {
+        (None, _) => Coverage::NeedsStatus,
+        (Some(Ok(())), _) => Coverage::Yes,
+        (Some(Err(why)), None) => Coverage::Unknown(format!("'status' of {target} failed: {why}")),
+        (Some(Err(why)), Some(list)) => {
+            Coverage::Unknown(format!("'list' failed: {list}; 'status' of {target} failed: {why}"))
+        }
+    };
+    match (host_check(device, traits), list) {
+        (HostCheck::Any, _) => Coverage::Yes,
+        (HostCheck::StaticList, _) => answer(names(device, target)),
+        (HostCheck::Status, _) => by_status(None),
+        (HostCheck::DynamicList, None) => Coverage::NeedsList,
+        (HostCheck::DynamicList, Some(Ok(listed))) => answer(is_listed(device, listed, target)),
+        (HostCheck::DynamicList, Some(Err(why))) if falls_back_to_status(device, traits) => {
+            by_status(Some(why))
+        }
+        (HostCheck::DynamicList, Some(Err(why))) => {
+            Coverage::Unknown(format!("'list' failed: {why}"))
+        }
+    }
+}
+
+/// Returns `true` if `status` replaces a `list` that fails. An account may be allowed to switch one machine and
+/// not to list all of them.
+pub(super) fn falls_back_to_status(device: &FenceDevice, traits: &AgentTraits) -> bool {
+    get(device, "pcmk_host_check").is_none() && traits.actions.contains("status")
+}
+
+/// Returns `true` if an agent has listed the target. A map can give a target several plugs, like `2,3`.
+pub(super) fn is_listed(device: &FenceDevice, listed: &BTreeSet<String>, target: &str) -> bool {
+    let has = |plug: &str| listed.iter().any(|name| name.eq_ignore_ascii_case(plug));
+    let plug = plug(device, target);
+    has(&plug) || plug.split(',').all(has)
+}
+
 /// Tells whether a device's parameters name a node.
 pub(crate) fn names(device: &FenceDevice, target: &str) -> bool {
     named(device).iter().any(|name| name.eq_ignore_ascii_case(target))
@@ -155,24 +223,49 @@ pub(super) fn map_entries(map: &str) -> Vec<String> {
     entries
 }
 
-/// Returns a digest of all that decides on what a device acts.
+/// Returns a digest of the agent and the parameters. It is the same on all nodes.
 pub(super) fn digest(device: &FenceDevice) -> String {
-    let own = device.parameters.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-    let all = own.chain([("agent", device.agent.as_str())]);
+    let by_node: Vec<(String, &str)> = device
+        .parameters_by_node
+        .iter()
+        .flat_map(|(node, own)| {
+            own.iter().map(move |(name, value)| (format!("{node}/{name}"), &**value))
+        })
+        .collect();
+    let common = device.parameters.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let all = common.chain(by_node.iter().map(|(name, value)| (name.as_str(), *value)));
+    let all = all.chain([("agent", device.agent.as_str())]);
     cib::digest::operation(all, 0, cib::digest::Parameters::All)
 }
 
-/// Returns how long a device may take for an action.
-pub(crate) fn timeout_ms(device: &FenceDevice, action: &str, usual_ms: u64) -> u64 {
-    let own = get(device, &format!("pcmk_{action}_timeout")).and_then(span);
-    own.filter(|ms| *ms > 0).unwrap_or(usual_ms)
+/// Returns `pcmk_ACTION_SETTING`. If a reboot runs as `off` because the agent cannot reboot, the setting of `off`
+/// comes first.
+fn setting<'a>(
+    device: &'a FenceDevice,
+    traits: &AgentTraits,
+    action: &str,
+    setting: &str,
+) -> Option<&'a str> {
+    let of = |action: &str| get(device, &format!("pcmk_{action}_{setting}"));
+    let runs_as_off = action == Action::Reboot.as_str() && traits.lacks(action);
+    runs_as_off.then(|| of(Action::Off.as_str())).flatten().or_else(|| of(action))
 }
 
-/// Returns how often a device is tried for an action.
-pub(super) fn tries(device: &FenceDevice, action: &str) -> u32 {
-    let own =
-        get(device, &format!("pcmk_{action}_retries")).and_then(|text| text.trim().parse().ok());
-    own.unwrap_or(TRIES).max(1)
+/// Returns the time limit of an action, including all attempts.
+pub(crate) fn timeout_ms(
+    device: &FenceDevice,
+    traits: &AgentTraits,
+    action: &str,
+    default_ms: u64,
+) -> u64 {
+    let own = setting(device, traits, action, "timeout").and_then(span);
+    own.filter(|ms| *ms > 0).unwrap_or(default_ms)
+}
+
+/// Returns the number of attempts of an action.
+pub(crate) fn attempts(device: &FenceDevice, traits: &AgentTraits, action: &str) -> u32 {
+    let own = setting(device, traits, action, "retries").and_then(|text| text.trim().parse().ok());
+    own.unwrap_or(ATTEMPTS).max(1)
 }
 
 /// Returns how many agents may use a device at once; none = any number.
@@ -190,21 +283,36 @@ pub(super) fn delay_ms(device: &FenceDevice, target: &str) -> (u64, u64) {
     let base = get(device, "pcmk_delay_base");
     let own = mapped(base, target).and_then(|text| span(&text));
     let base = own.or_else(|| base.and_then(span)).unwrap_or(0);
-    let most = get(device, "pcmk_delay_max").and_then(span).unwrap_or(0);
-    (base, base.max(most))
+    match get(device, "pcmk_delay_max").and_then(span).filter(|ms| *ms > 0) {
+        Some(most) => (base.min(most), most),
+        None => (base, base),
+    }
 }
 
 /// Returns what the agent calls an action. An agent that cannot reboot switches off: switching on
 /// again could give a node that still runs its storage back.
 pub(super) fn agent_action(device: &FenceDevice, traits: &AgentTraits, action: &str) -> String {
     let own = get(device, &format!("pcmk_{action}_action"));
-    let has_no_reboot =
-        action == "reboot" && !traits.actions.is_empty() && !traits.actions.contains("reboot");
+    // `action=off` is the old spelling of `pcmk_reboot_action=off`
+    let wants_off = get(device, "action").is_some_and(is_off);
     match own {
         Some(own) => own.to_owned(),
-        None if has_no_reboot => agent_action(device, traits, Action::Off.as_str()),
+        None if action == Action::Reboot.as_str() && (wants_off || traits.lacks(action)) => {
+            agent_action(device, traits, Action::Off.as_str())
+        }
         None => action.to_owned(),
     }
+}
+
+pub(super) fn is_off(action: &str) -> bool {
+    Action::parse(&action.to_ascii_lowercase()) == Some(Action::Off)
+}
+
+/// Returns `true` if a reboot with this device must leave the target off, or cannot switch it on.
+pub(super) fn stays_off(device: &FenceDevice, traits: &AgentTraits) -> bool {
+    let reboot = get(device, "pcmk_reboot_action").or_else(|| get(device, "action"));
+    let has_on = get(device, "pcmk_on_action").is_some() || !traits.lacks(Action::On.as_str());
+    reboot.is_some_and(is_off) || !has_on
 }
 
 /// Returns what an agent reads on its input.
@@ -244,7 +352,10 @@ pub fn agent_parameters(
             parameters.retain(|(name, _)| !is_same(name, argument));
             parameters.push((argument.to_owned(), plug(device, target)));
         }
-        parameters.push(("nodename".to_owned(), target.to_owned()));
+        if !is_given("nodename") {
+            parameters.retain(|(name, _)| name != "nodename");
+            parameters.push(("nodename".to_owned(), target.to_owned()));
+        }
     }
     // of several the last one counts
     parameters.push(("action".to_owned(), agent_action(device, traits, action)));
@@ -252,18 +363,25 @@ pub fn agent_parameters(
     Ok(parameters)
 }
 
-/// Reads what an agent prints for `list`: a line for each node, with its name before a comma or a
-/// blank.
+/// Reads the output of `list`. Each column and each word can name a target, except the states `on` and `off`.
 pub(crate) fn listed(output: &str) -> BTreeSet<String> {
+    let columns = output.lines().filter(|line| line.contains(',')).flat_map(|line| line.split(','));
+    let words = output.split(|c: char| c.is_whitespace() || matches!(c, ',' | ';'));
+    let is_state = |word: &str| ["on", "off"].iter().any(|state| word.eq_ignore_ascii_case(state));
+    let names = columns.map(str::trim).chain(words);
+    names.filter(|name| !name.is_empty() && !is_state(name)).map(str::to_owned).collect()
+}
+
+/// Returns the first column of the output of `list`: one name for each target.
+pub(crate) fn first_column(output: &str) -> BTreeSet<String> {
     let name = |line: &str| {
-        let end = if line.contains(',') {
-            line.split(',').next()
-        } else {
-            line.split_whitespace().next()
+        let first = match line.split_once(',') {
+            Some((first, _)) => Some(first.trim()),
+            None => line.split_whitespace().next(),
         };
-        end.map(|name| name.trim().to_owned())
+        first.filter(|name| !name.is_empty()).map(str::to_owned)
     };
-    output.lines().filter_map(name).filter(|name| !name.is_empty()).collect()
+    output.lines().filter_map(name).collect()
 }
 
 #[cfg(test)]
@@ -387,19 +505,75 @@ mod tests {
             ("pcmk_off_retries", "4"),
             ("pcmk_action_limit", "-1"),
         ]);
-        assert_eq!(delay_ms(&one, "ser1"), (5_000, 5_000));
+        assert_eq!(delay_ms(&one, "ser1"), (3_000, 3_000), "the maximum limits the base");
         assert_eq!(delay_ms(&one, "ser2"), (0, 3_000));
-        assert_eq!((timeout_ms(&one, "off", 60_000), tries(&one, "off")), (90_000, 4));
-        assert_eq!((timeout_ms(&one, "reboot", 60_000), tries(&one, "reboot")), (60_000, 2));
+        let limits = |traits: &AgentTraits, action| {
+            (timeout_ms(&one, traits, action, 60_000), attempts(&one, traits, action))
+        };
+        let traits = AgentTraits::read(METADATA).unwrap();
+        assert_eq!(limits(&traits, "off"), (90_000, 4));
+        assert_eq!(limits(&traits, "reboot"), (60_000, 2));
+        let only_off = AgentTraits { actions: ["off".to_owned()].into(), ..traits };
+        assert_eq!(limits(&only_off, "reboot"), (90_000, 4), "this reboot runs as 'off'");
         assert_eq!((action_limit(&one), action_limit(&device(&[]))), (None, Some(1)));
         assert_eq!(delay_ms(&device(&[("pcmk_delay_base", "2s")]), "ser1"), (2_000, 2_000));
     }
 
     #[test]
     fn lists_are_read_as_agents_print_them() {
-        let names = |text: &str| listed(text).into_iter().collect::<Vec<_>>().join("|");
+        let names = |text: &str| first_column(text).into_iter().collect::<Vec<_>>().join("|");
         assert_eq!(names("1,Outlet 1\n2,Outlet 2\n"), "1|2");
         assert_eq!(names("vm one,4f2c\n\nvm2,\n"), "vm one|vm2");
         assert_eq!(names("ser1   5f0a on\nser2 5f0b off\n"), "ser1|ser2");
+    }
+
+    #[test]
+    fn each_column_of_a_list_can_name_a_target() {
+        for (output, map, target, is_covered) in [
+            ("4711,ser2\n", "", "ser2", true),
+            ("4711,SER2\r\n", "", "ser2", true),
+            ("5f0a  ser2  on\n", "", "ser2", true),
+            ("4711,vm two\n", r"ser2:vm\ two", "ser2", true),
+            ("2,a\n3,b\n", "ser2:2,3", "ser2", true),
+            ("2,a\n", "ser2:2,3", "ser2", false),
+            ("4711,ser22\n", "", "ser2", false),
+            ("ser2 on\n", "", "on", false),
+        ] {
+            let device = device(&[("pcmk_host_map", map)]);
+            assert_eq!(is_listed(&device, &listed(output), target), is_covered, "{output:?}");
+        }
+    }
+
+    #[test]
+    fn status_replaces_a_failed_list_unless_the_check_is_configured() {
+        let traits = AgentTraits::read(METADATA).unwrap();
+        let check = |parameters: &[(&str, &str)], status| {
+            coverage(&device(parameters), &traits, "ser2", Some(Err("denied")), status)
+        };
+        assert_eq!(check(&[], None), Coverage::NeedsStatus);
+        assert_eq!(check(&[], Some(Ok(()))), Coverage::Yes);
+        let only_list = [("pcmk_host_check", "dynamic-list")];
+        assert_eq!(check(&only_list, None), Coverage::Unknown("'list' failed: denied".to_owned()));
+    }
+
+    #[test]
+    fn a_configured_nodename_reaches_the_agent() {
+        let device = device(&[("nodename", "10.1.0.2")]);
+        let given = agent_parameters(&device, &AgentTraits::default(), "off", Some("ser2"));
+        let input = model::fence_agent::input(&given.unwrap()).unwrap();
+        assert_eq!(input, "nodename=10.1.0.2\naction=off\n");
+    }
+
+    #[test]
+    fn a_device_stays_off_by_its_parameters_or_without_the_action_on() {
+        let traits = AgentTraits::read(METADATA).unwrap();
+        for name in ["pcmk_reboot_action", "action"] {
+            let device = device(&[(name, "off")]);
+            assert!(stays_off(&device, &traits), "{name}");
+            assert_eq!(agent_action(&device, &traits, "reboot"), "off", "{name}");
+        }
+        assert!(!stays_off(&device(&[("action", "reboot")]), &traits));
+        let only_off = AgentTraits { actions: ["off".to_owned()].into(), ..traits };
+        assert!(stays_off(&device(&[]), &only_off));
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::device::{map_entries, pair, span};
+use super::device::{is_off, map_entries, pair, span};
 
 /// Returns what is wrong with the parameters of a device, a sentence for each.
 pub fn faults(parameters: &BTreeMap<String, String>) -> Vec<String> {
@@ -17,6 +17,10 @@ pub fn faults(parameters: &BTreeMap<String, String>) -> Vec<String> {
 
 /// Returns what a parameter must be, if it is not so.
 fn wanted(name: &str, value: &str) -> Option<&'static str> {
+    if name == "action" {
+        let is_known = is_off(value) || value == "reboot";
+        return (!is_known).then_some("off or reboot; pcmk_reboot_action renames an action");
+    }
     let name = name.strip_prefix("pcmk_")?;
     let (is_good, wanted) = match name {
         "host_check" => (
@@ -67,6 +71,7 @@ mod tests {
             ("pcmk_off_retries", &["4"], &["often"]),
             ("pcmk_action_limit", &["-1"], &["many"]),
             ("pcmk_host_list", &["ser1;ser2"], &[]),
+            ("action", &["off", "reboot"], &["on"]),
             ("ip", &["anything"], &[]),
         ] {
             let count = |value: &str| faults(&[(name.to_owned(), value.to_owned())].into()).len();

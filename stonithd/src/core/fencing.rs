@@ -1,183 +1,645 @@
-//! Coordinating a fencing: which devices, in which order, on which member.
+//! One fencing that this node coordinates.
 //!
-//! All members say which devices they can use. Then one device acts after another, each used by the
-//! member that is known to reach it. When that member fails or is lost, the next one uses it; when no
-//! member is left, the next level, or the next device, is tried.
+//! ```text
+//! Held -> Selecting -> Acting -> Verifying -> done
+//!            ^          |  ^        |
+//!            |          v  |        |  the target still answers
+//!            |        Settling      v
+//!            +----------------- Restoring
+//! ```
+//!
+//! A fencing ends only when no agent acts for it any more. Until then its target gets no resources, so an agent
+//! that strikes late hits nothing that is in use.
 
-use std::collections::{BTreeMap, BTreeSet};
+use model::{BootId, Monotonic, NodeId, Safeguard};
 
-use model::{Monotonic, NodeId};
+use self::call::{CallEnd, OpenCall};
+use self::offer_table::OfferTable;
+use self::selection::{Choice, Selection};
+use self::sequence::{Sequence, Step, StepEffect};
+use super::context::Context;
+use super::device;
+use super::history::{Record, State};
+use super::interface::{Call, Effect};
+use super::offers::Offers;
+use super::outbox::Outbox;
+use super::request::{Action, FencingId, Request};
+use super::self_fencing::{self, Verdict};
 
-use super::interface::{Call, Now};
-use super::offers::{Offer, Offers};
-use super::request::{Action, Request};
+mod call;
+mod offer_table;
+mod selection;
+mod sequence;
 
-mod choice;
-mod coordination;
-mod silence;
+/// The members agree on a view without a silent node within two tokens and this time.
+const AGREEMENT_MS: u64 = 5_000;
 
-/// How long a member may take to say anything at all.
-const SILENCE_MS: u64 = 500;
+/// A new boot that is still a member two tokens and this time after an agent's end was not hit by that agent.
+const SETTLE_MS: u64 = 1_000;
 
-/// A fencing that this node coordinates.
+/// The state machine of one fencing.
 #[derive(Clone, Debug)]
 pub(super) struct Fencing {
-    pub(super) request: Request,
-    /// What the members can do; none = no answer yet.
-    answers: BTreeMap<NodeId, Option<Offers>>,
-    asked: Monotonic,
-    /// It waits for an operator.
-    held: bool,
-    acting: Option<Acting>,
-    /// Levels that are over; without levels, the devices.
-    levels_over: usize,
-    devices_over: BTreeSet<String>,
-    /// Whether a device was already called with the delay. Later calls have none.
-    delayed: bool,
-    failures: Vec<String>,
-    steps: u64,
-    /// Why it ends as soon as no device acts.
-    called_off: Option<String>,
-    /// What acted, and what it said.
-    pub(super) devices: Vec<String>,
-    pub(super) proof: Vec<String>,
-    pub(super) delegate: Option<NodeId>,
-    /// Devices that reported success while the target went on answering.
-    pub(super) disproved: Vec<String>,
-    /// The digests of the parameters with which devices were used.
-    pub(super) parameters: BTreeMap<String, String>,
+    id: FencingId,
+    request: Request,
+    role: Role,
+    phase: Phase,
+    offers: OfferTable,
+    selection: Selection,
+    evidence: Evidence,
+    cancellation: Option<Cancellation>,
+    /// The number of calls so far.
+    calls: u64,
+    /// The delay of the request counts once: until the first agent has run.
+    has_run_agent: bool,
 }
 
-/// One use of a device.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Role {
+    /// Carries out a request.
+    Request,
+    /// Waits for an agent whose coordinator was lost. `is_whole_level` is `true` if the agent's level needs no other device.
+    Adoption { is_whole_level: bool },
+    /// Switches the devices of a reboot on again. The target already counts as off.
+    PowerOn,
+}
+
 #[derive(Clone, Debug)]
-struct Step {
-    device: String,
-    action: Action,
-    /// The target goes silent by it.
-    ends_boot: bool,
-    /// The fencing goes on without it.
-    may_fail: bool,
+enum Phase {
+    /// Waits for an operator, because the limit on fencings is reached.
+    Held,
+    /// Collects offers and selects the next level or device. If none is left, waits for the target's watchdog.
+    Selecting,
+    /// Runs the steps of a level.
+    Acting { level: Sequence, call: Option<OpenCall> },
+    /// The target joined in a new boot while an agent was running. Waits to see whether the agent hit that boot.
+    Settling { level: Sequence, boot: BootId, until: Monotonic },
+    /// All devices of a level have reported success. A target that is a member must now go silent.
+    Verifying { level: Sequence, deadline: Monotonic },
+    /// Switches devices on again. A step that fails is skipped.
+    Restoring { steps: Sequence, call: Option<OpenCall> },
 }
 
-/// Devices that together fence the target.
-#[derive(Clone, Debug)]
-struct Acting {
-    steps: Vec<Step>,
-    at: usize,
-    /// Who has failed at this step.
-    tried: BTreeSet<NodeId>,
-    at_work: Option<AtWork>,
-    result: Option<Result<String, String>>,
-    /// The target must be silent then.
-    silent_by: Monotonic,
+/// The result of one step of the state machine.
+enum Transition {
+    Wait(Phase),
+    Continue(Phase),
+    End(Ending),
 }
 
-/// The member that uses a device.
-#[derive(Clone, Debug)]
-struct AtWork {
-    node: NodeId,
-    call: Call,
-    /// The device has not begun to act: it waits its delay, or for its turn. The member will say when
-    /// it begins.
-    is_waiting: bool,
-    /// The member is given up then, or called again while it waits.
-    until: Monotonic,
+/// A reason to end a fencing as soon as no agent acts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cancellation {
+    /// The cluster's current plan does not contain this fencing.
+    Unwanted,
+    /// The coordinator has lost its quorum, so the target may be a member of the other side.
+    NoQuorum,
+    /// This is an unfencing, and its target is being fenced.
+    TargetFenced,
+    /// Another record confirms that the target is off.
+    Proven(FencingId),
 }
 
-/// What comes next.
-enum Next {
-    Steps(Vec<Step>),
-    /// Members have not said yet what they can do.
-    Wait,
-    Nothing,
+/// The devices that have acted, for the record.
+#[derive(Clone, Debug, Default)]
+struct Evidence {
+    devices: Vec<String>,
+    proof: Vec<String>,
+    delegate: Option<NodeId>,
+    /// Devices that reported success while the target kept answering.
+    disproved: Vec<String>,
+    /// The digest of the parameters with which each device was used.
+    digests: Vec<(String, String)>,
+}
+
+/// The end of a fencing.
+pub(super) struct Ending {
+    state: State,
+    /// The steps that complete a reboot.
+    power_on: Option<Sequence>,
+}
+
+impl Ending {
+    fn with(state: State) -> Transition {
+        Transition::End(Self { state, power_on: None })
+    }
 }
 
 impl Fencing {
-    fn new(now: Now, request: Request, held: bool) -> Self {
+    /// Starts the fencing of a new record.
+    pub(super) fn new(context: &Context, record: &Record) -> Self {
         Self {
-            request,
-            answers: BTreeMap::new(),
-            asked: now.monotonic,
-            held,
-            acting: None,
-            levels_over: 0,
-            devices_over: BTreeSet::new(),
-            delayed: false,
-            failures: Vec::new(),
-            steps: 0,
-            called_off: None,
-            devices: Vec::new(),
-            proof: Vec::new(),
-            delegate: None,
-            disproved: Vec::new(),
-            parameters: BTreeMap::new(),
+            id: record.id,
+            request: record.request.clone(),
+            role: Role::Request,
+            phase: if matches!(record.state, State::Held(_)) {
+                Phase::Held
+            } else {
+                Phase::Selecting
+            },
+            offers: OfferTable::new(context.now.monotonic),
+            selection: Selection::default(),
+            evidence: Evidence::default(),
+            cancellation: None,
+            calls: 0,
+            has_run_agent: false,
         }
     }
 
-    fn at_work(&self) -> Option<&AtWork> {
-        self.acting.as_ref()?.at_work.as_ref()
+    /// Starts a fencing that waits for an agent that is running on this node and must end by `deadline`.
+    pub(super) fn adopt(
+        context: &Context,
+        record: &Record,
+        call: Call,
+        deadline: Monotonic,
+    ) -> Self {
+        let catalog = &context.catalog;
+        let device = call.device.clone();
+        let levels = catalog.levels_for(&call.target).unwrap_or_default();
+        let is_alone = levels.iter().all(|level| level.len() == 1 || !level.contains(&device));
+        let is_whole_level = is_alone && call.action == record.request.action;
+        let step = Step { device, action: call.action, effect: StepEffect::CutsPower };
+        let level = Sequence::new(vec![step]);
+        let call = Some(OpenCall::running(context.cluster.me(), call, deadline));
+        let (role, phase) = (Role::Adoption { is_whole_level }, Phase::Acting { level, call });
+        Self { role, phase, ..Self::new(context, record) }
     }
 
-    /// Tells whether a device has begun to act.
-    pub(super) fn has_begun(&self) -> bool {
-        let has_acted = self.acting.as_ref().is_some_and(|acting| acting.at > 0);
-        has_acted || self.at_work().is_some_and(|at_work| !at_work.is_waiting)
+    pub(super) fn request(&self) -> &Request {
+        &self.request
     }
 
-    /// Tells whether it waits for an operator.
     pub(super) fn is_held(&self) -> bool {
-        self.held
+        matches!(self.phase, Phase::Held)
     }
 
-    /// Tells whether the target is off and gets its power back.
-    pub(super) fn is_switching_on(&self) -> bool {
-        let action = self.at_work().map(|at_work| at_work.call.action);
-        self.request.action == Action::Reboot && action == Some(Action::On)
-    }
-
-    fn offers(&self) -> impl Iterator<Item = (NodeId, &Offer)> {
-        let answers = self.answers.iter();
-        answers.flat_map(|(node, offers)| {
-            offers.iter().flat_map(|offers| &offers.devices).map(|offer| (*node, offer))
-        })
-    }
-
-    fn is_offered(&self, device: &str) -> bool {
-        self.offers().any(|(_, offer)| offer.device == device)
-    }
-
-    fn is_verified(&self, device: &str) -> bool {
-        self.offers().any(|(_, offer)| offer.device == device && offer.verified)
-    }
-
-    /// Tells whether nothing new is to be expected: all have said all, or had their time.
-    fn has_all_answers(&self, now: Now) -> bool {
-        let waited = now.monotonic.since(self.asked);
-        self.answers.values().all(|answer| match answer {
-            None => waited >= SILENCE_MS,
-            Some(offers) => offers.unknown == 0 || waited >= self.request.timeout_ms,
-        })
-    }
-
-    fn unfences(&self, device: &str) -> bool {
-        self.offers().any(|(_, offer)| offer.device == device && offer.unfences)
-    }
-
-    /// Returns the steps by which devices together do what is asked. Nodes with several power
-    /// supplies are off only when all of them are.
-    fn steps_of(&self, devices: &[String]) -> Vec<Step> {
-        let step = |device: &String, action: Action, may_fail| Step {
-            device: device.clone(),
-            action,
-            ends_boot: action.ends_boot() && !self.unfences(device),
-            may_fail,
-        };
-        let action = self.request.action;
-        if action != Action::Reboot || devices.len() < 2 {
-            return devices.iter().map(|device| step(device, action, false)).collect();
+    /// Lets a held fencing proceed.
+    pub(super) fn release(&mut self, now: Monotonic) {
+        if self.is_held() {
+            self.phase = Phase::Selecting;
+            self.offers = OfferTable::new(now);
         }
-        let off = devices.iter().map(|device| step(device, Action::Off, false));
-        let on = devices.iter().filter(|device| !self.unfences(device));
-        off.chain(on.map(|device| step(device, Action::On, true))).collect()
+    }
+
+    /// Makes this an operator's fencing: it proceeds whatever the cluster's next plan says.
+    pub(super) fn claim_for_operator(&mut self, now: Monotonic) {
+        self.request.by_cluster = false;
+        self.cancellation
+            .take_if(|why| matches!(why, Cancellation::Unwanted | Cancellation::NoQuorum));
+        self.release(now);
+    }
+
+    /// Ends the fencing as soon as no agent acts. A proof replaces any other reason.
+    pub(super) fn cancel(&mut self, why: Cancellation) {
+        if self.cancellation.is_none() || matches!(why, Cancellation::Proven(_)) {
+            self.cancellation = Some(why);
+        }
+    }
+
+    /// Returns the device whose agent is switching the target off.
+    pub(super) fn acting_device(&self) -> Option<&str> {
+        let Phase::Acting { call: Some(call), .. } = &self.phase else { return None };
+        call.running_device().filter(|_| self.request.action.ends_boot())
+    }
+
+    pub(super) fn take_offers(&mut self, from: NodeId, offers: Offers) {
+        self.offers.insert(from, offers);
+    }
+
+    /// Notes that a member has started the agent of a call.
+    pub(super) fn call_began(&mut self, now: Monotonic, from: NodeId, step: u64, timeout_ms: u64) {
+        if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
+            call.began(now, timeout_ms);
+        }
+    }
+
+    /// Notes the result of a call.
+    pub(super) fn call_ran(&mut self, from: NodeId, step: u64, result: Result<String, String>) {
+        if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
+            call.ran(result);
+        }
+    }
+
+    /// Repeats the messages to a member whose connection is new.
+    pub(super) fn repeat(&mut self, node: NodeId, out: &mut Outbox<'_>) {
+        self.offers.ask_again(node, (self.id, &self.request), out);
+        if let Some(call) = self.open_call().filter(|call| call.member() == node) {
+            call.send(out);
+        }
+    }
+
+    fn open_call(&mut self) -> Option<&mut OpenCall> {
+        match &mut self.phase {
+            Phase::Acting { call, .. } | Phase::Restoring { call, .. } => call.as_mut(),
+            Phase::Held | Phase::Selecting | Phase::Settling { .. } | Phase::Verifying { .. } => {
+                None
+            }
+        }
+    }
+
+    /// Advances the fencing until it has to wait or has ended.
+    pub(super) fn advance(&mut self, context: &Context, out: &mut Outbox<'_>) -> Option<Ending> {
+        if !self.is_held() && !matches!(self.role, Role::Adoption { .. }) {
+            self.offers.ask_members(context, (self.id, &self.request), out);
+        }
+        loop {
+            let transition = match std::mem::replace(&mut self.phase, Phase::Selecting) {
+                Phase::Held => self.end_early(context).unwrap_or(Transition::Wait(Phase::Held)),
+                Phase::Selecting => self.select(context),
+                Phase::Acting { level, call: None } => self.start_step(context, level, out),
+                Phase::Acting { level, call: Some(call) } => {
+                    self.await_step(context, level, call, out)
+                }
+                Phase::Settling { level, boot, until } => {
+                    let is_alive = context.cluster.boot_of(&self.request.target) == Some(boot);
+                    if is_alive && context.now.monotonic < until {
+                        Transition::Wait(Phase::Settling { level, boot, until })
+                    } else {
+                        Transition::Continue(Phase::Acting { level, call: None })
+                    }
+                }
+                Phase::Verifying { level, deadline } => self.verify(context, level, deadline, out),
+                Phase::Restoring { steps, call } => self.restore(context, steps, call, out),
+            };
+            match transition {
+                Transition::Continue(phase) => self.phase = phase,
+                Transition::Wait(phase) => {
+                    self.phase = phase;
+                    return None;
+                }
+                Transition::End(ending) => return Some(ending),
+            }
+        }
+    }
+
+    /// Completes the record of a fencing that has ended. Also returns the steps that are left of a reboot.
+    pub(super) fn finish(
+        self,
+        context: &Context,
+        ending: Ending,
+        record: Record,
+    ) -> (Record, Option<PowerOn>) {
+        let Evidence { devices, proof, delegate, disproved, digests } = self.evidence;
+        let record = Record {
+            delegate: delegate.map(|node| context.cluster.name_of(node)),
+            devices,
+            disproved,
+            parameters: digests.into_iter().collect(),
+            proof: proof.join("; "),
+            ended: Some(context.now.wall),
+            state: ending.state,
+            ..record
+        };
+        let steps = ending.power_on.filter(|steps| steps.current().is_some());
+        (record, steps.map(|steps| PowerOn { steps, offers: self.offers }))
+    }
+
+    fn select(&mut self, context: &Context) -> Transition {
+        if let Some(end) = self.end_early(context) {
+            return end;
+        }
+        match self.role {
+            Role::Request => {}
+            Role::PowerOn => {
+                return Ending::with(self.selection.failures().map_or(State::Done, State::Failed));
+            }
+            Role::Adoption { .. } => {
+                let lost = || {
+                    "the node that coordinated it was lost before its level was complete".to_owned()
+                };
+                return Ending::with(State::Failed(self.selection.failures().unwrap_or_else(lost)));
+            }
+        }
+        if self.has_rival(context) {
+            // If the rival fails, this fencing starts from the first level.
+            self.selection = Selection::default();
+            return Transition::Wait(Phase::Selecting);
+        }
+        match self.selection.next(context, &self.request, &self.offers) {
+            Choice::Devices(devices) => {
+                let level = Sequence::for_level(devices, self.request.action, &self.offers);
+                Transition::Continue(Phase::Acting { level, call: None })
+            }
+            Choice::Wait => Transition::Wait(Phase::Selecting),
+            Choice::Exhausted => self.await_watchdog(context),
+        }
+    }
+
+    /// Ends a fencing for which no device is left, unless the target's watchdog may still reset it.
+    fn await_watchdog(&mut self, context: &Context) -> Transition {
+        let Context { now, cluster, self_fencing: watchdogs, .. } = context;
+        let Request { target, action, timeout_ms, .. } = &self.request;
+        let verdict = watchdogs.verdict(now.monotonic, cluster.view(), target);
+        let is_late = now.monotonic.since(self.offers.since()) >= *timeout_ms;
+        let remark = match verdict {
+            _ if !action.ends_boot() => None,
+            Verdict::Off(proof) => {
+                self.evidence.proof.push(proof);
+                self.evidence.devices.push(self_fencing::DEVICE.to_owned());
+                return Ending::with(State::Done);
+            }
+            Verdict::Unknown(why) => watchdogs.is_used().then_some(why),
+            Verdict::Wait if is_late && cluster.is_member(target) => {
+                Some(format!("the watchdog of {} has not reset it", target.name))
+            }
+            Verdict::Wait => return Transition::Wait(Phase::Selecting),
+        };
+        let why = self.selection.explain(context, &self.request, &self.offers);
+        Ending::with(State::Failed([why].into_iter().chain(remark).collect::<Vec<_>>().join("; ")))
+    }
+
+    /// Calls the next member for the current step, or leaves a level that is complete, failed or needless.
+    fn start_step(
+        &mut self,
+        context: &Context,
+        level: Sequence,
+        out: &mut Outbox<'_>,
+    ) -> Transition {
+        if level.current().is_none() {
+            let silent_by = context.now.monotonic + 2 * context.cluster.token_ms() + AGREEMENT_MS;
+            let deadline = level.power_cut_by().max(silent_by);
+            return Transition::Continue(Phase::Verifying { level, deadline });
+        }
+        if self.must_interrupt(context, &level) {
+            return Transition::Continue(self.abandon(&level));
+        }
+        match self.call_member(context, &level, out) {
+            Some(call) => Transition::Wait(Phase::Acting { level, call: Some(call) }),
+            None => Transition::Continue(Phase::Selecting),
+        }
+    }
+
+    /// Gives up a level that has not failed. If the reason goes away, the fencing starts from the first level.
+    fn abandon(&mut self, level: &Sequence) -> Phase {
+        self.selection = Selection::default();
+        Phase::Restoring { steps: level.power_on(), call: None }
+    }
+
+    fn await_step(
+        &mut self,
+        context: &Context,
+        mut level: Sequence,
+        mut call: OpenCall,
+        out: &mut Outbox<'_>,
+    ) -> Transition {
+        let is_running = call.running_device().is_some();
+        let must_withdraw = match is_running {
+            true => self.early_result(context, Some(&level)).is_some(),
+            false => self.must_interrupt(context, &level),
+        };
+        if must_withdraw {
+            call.withdraw(context.now.monotonic, out);
+        }
+        let Some(end) = call.poll(context, out) else {
+            return Transition::Wait(Phase::Acting { level, call: Some(call) });
+        };
+        let (cluster, target) = (&context.cluster, &self.request.target);
+        let may_have_hit = end.may_have_run
+            && self.request.action.ends_boot()
+            && cluster.has_rebooted(target)
+            && Safeguard::HoldWhileFencing.is_enabled();
+        let new_boot = cluster.boot_of(target).filter(|_| may_have_hit);
+        self.take_call_end(context, &mut level, end);
+        Transition::Continue(match new_boot {
+            Some(boot) => {
+                let until = context.now.monotonic + 2 * cluster.token_ms() + SETTLE_MS;
+                Phase::Settling { level, boot, until }
+            }
+            None => Phase::Acting { level, call: None },
+        })
+    }
+
+    /// Ends the fencing when the target is silent. A target that keeps answering shows that the devices acted on
+    /// another host, and the level has failed.
+    fn verify(
+        &mut self,
+        context: &Context,
+        level: Sequence,
+        deadline: Monotonic,
+        out: &mut Outbox<'_>,
+    ) -> Transition {
+        let (cluster, target) = (&context.cluster, &self.request.target);
+        let silencing = || level.done().filter(|step| step.effect.silences());
+        let still_answers = silencing().next().is_some()
+            && cluster.is_member(target)
+            && !cluster.has_rebooted(target);
+        let mut must_wait = still_answers;
+        if let Role::Adoption { is_whole_level } = self.role {
+            let catalog = &context.catalog;
+            // The result may be old, and a device that cuts off storage may have been switched on since.
+            if !is_whole_level || silencing().any(|step| catalog.unfences(&step.device)) {
+                return Transition::Continue(Phase::Selecting);
+            }
+            // A node daemon that has just restarted knows neither the members nor the agent's metadata.
+            let mut devices = silencing().filter_map(|step| catalog.device(&step.device));
+            must_wait |=
+                !cluster.view().quorate || devices.any(|one| catalog.traits(&one.agent).is_none());
+        }
+        if must_wait && context.now.monotonic < deadline {
+            return Transition::Wait(Phase::Verifying { level, deadline });
+        }
+        if !still_answers {
+            return Transition::End(Ending {
+                state: State::Done,
+                power_on: Some(level.power_on()),
+            });
+        }
+        let why = format!(
+            "{}, but {} still answers; another host may have been switched off, see pcmk_host_map",
+            std::mem::take(&mut self.evidence.proof).join(", "),
+            target.name
+        );
+        // If the next device succeeds, the record does not show this failure.
+        out.push(Effect::Warn(why.clone()));
+        self.selection.note_failure(why);
+        self.evidence.devices.clear();
+        self.evidence.delegate = None;
+        self.evidence.disproved.extend(silencing().map(|step| step.device.clone()));
+        Transition::Continue(Phase::Restoring { steps: level.power_on(), call: None })
+    }
+
+    fn restore(
+        &mut self,
+        context: &Context,
+        mut steps: Sequence,
+        call: Option<OpenCall>,
+        out: &mut Outbox<'_>,
+    ) -> Transition {
+        let now = context.now.monotonic;
+        let is_cancelled = self.cancellation == Some(Cancellation::TargetFenced);
+        if let Some(mut call) = call {
+            if is_cancelled {
+                call.withdraw(now, out);
+            }
+            let Some(end) = call.poll(context, out) else {
+                return Transition::Wait(Phase::Restoring { steps, call: Some(call) });
+            };
+            match end.result {
+                Ok(_) => steps.finish_step(now),
+                Err(_) => steps.note_failure(end.member),
+            }
+        }
+        let Some(step) = steps.current().filter(|_| !is_cancelled) else {
+            return Transition::Continue(Phase::Selecting);
+        };
+        if let Some(call) = self.call_member(context, &steps, out) {
+            return Transition::Wait(Phase::Restoring { steps, call: Some(call) });
+        }
+        let (device, name) = (&step.device, &self.request.target.name);
+        let why = format!("{device} could not switch {name} on again");
+        out.push(Effect::Warn(format!("{why}; 'stonith_admin --unfence {name}' tries again")));
+        self.selection.note_failure(why);
+        steps.finish_step(now);
+        Transition::Continue(Phase::Restoring { steps, call: None })
+    }
+
+    /// Calls the best member for the current step. Returns `None` if no member is left.
+    fn call_member(
+        &mut self,
+        context: &Context,
+        sequence: &Sequence,
+        out: &mut Outbox<'_>,
+    ) -> Option<OpenCall> {
+        let step = sequence.current()?;
+        let (member, offer) =
+            sequence.next_member(context.cluster.me(), &self.request, &self.offers)?;
+        self.calls += 1;
+        let call = Call {
+            fencing: self.id,
+            step: self.calls,
+            device: step.device.clone(),
+            action: step.action,
+            target: self.request.target.name.clone(),
+            // Each device adds its own delay, unless the request wants no delay at all.
+            delay_ms: self.request.delay_ms.map(|ms| if self.has_run_agent { 0 } else { ms }),
+            timeout_ms: self.request.timeout_ms,
+        };
+        let now = context.now.monotonic;
+        let turn_ms = offer.patience_ms.max(call.timeout_ms) + call.delay_ms.unwrap_or(0);
+        let call = match offer.tells_begin {
+            true => OpenCall::queued(member, call, now, turn_ms),
+            false => OpenCall::running(member, call, now + turn_ms),
+        };
+        call.send(out);
+        Some(call)
+    }
+
+    fn take_call_end(&mut self, context: &Context, level: &mut Sequence, end: CallEnd) {
+        let Some(Step { device, action, .. }) = level.current().cloned() else { return };
+        let member = context.cluster.name_of(end.member);
+        self.has_run_agent |= end.may_have_run;
+        match end.result {
+            Ok(said) => {
+                let said = if said.is_empty() { said } else { format!(": {said}") };
+                let digest = context.catalog.device(&device).map(device::digest);
+                let evidence = &mut self.evidence;
+                evidence.proof.push(format!("{device} on {member} confirms '{action}'{said}"));
+                evidence.digests.extend(digest.map(|digest| (device.clone(), digest)));
+                evidence.devices.push(device);
+                evidence.delegate.get_or_insert(end.member);
+                level.finish_step(end.deadline);
+            }
+            Err(_) if end.was_withdrawn && !end.may_have_run => {}
+            Err(why) => {
+                self.selection.note_failure(format!("{device} on {member}: {why}"));
+                level.note_failure(end.member);
+            }
+        }
+    }
+
+    /// Returns `true` if no further agent may start in this level.
+    fn must_interrupt(&self, context: &Context, level: &Sequence) -> bool {
+        self.early_result(context, Some(level)).is_some()
+            || (level.done().next().is_none() && self.has_rival(context))
+    }
+
+    /// Ends the fencing if it is needless. No agent acts for it at this point.
+    fn end_early(&mut self, context: &Context) -> Option<Transition> {
+        Some(Ending::with(match self.early_result(context, None)? {
+            Ok((proof, devices)) => {
+                (self.evidence.proof, self.evidence.devices) = (vec![proof], devices);
+                State::Done
+            }
+            Err(why) => State::Failed(why),
+        }))
+    }
+
+    /// Returns the result of a fencing that needs no further agent: a proof with its devices, or the reason why the
+    /// target is left alone. This is checked before every attempt.
+    fn early_result(
+        &self,
+        context: &Context,
+        level: Option<&Sequence>,
+    ) -> Option<Result<(String, Vec<String>), String>> {
+        let Request { target, action, by_cluster, .. } = &self.request;
+        let name = &target.name;
+        if action.ends_boot() && context.cluster.has_rebooted(target) {
+            return Some(Ok((format!("{name} has started again since"), Vec::new())));
+        }
+        if let Some(Cancellation::Proven(id)) = self.cancellation
+            && let Some(record) = context.history.get(id).filter(|record| record.proves_off())
+        {
+            return Some(Ok((record.proof.clone(), record.devices.clone())));
+        }
+        // A target that has lost a part of its storage or power for good cannot be left like that.
+        let is_irreversible = |step: &Step| step.effect == StepEffect::CutsPower;
+        let is_committed = action.ends_boot()
+            && (self.evidence.devices.iter().any(|device| context.catalog.unfences(device))
+                || level.is_some_and(|level| level.done().any(is_irreversible)));
+        if is_committed {
+            return None;
+        }
+        let was_lost = context.history.get(self.id).is_some_and(|record| !record.was_member);
+        let is_back =
+            was_lost && *by_cluster && action.ends_boot() && context.cluster.is_running(target);
+        if is_back && !self.has_run_agent {
+            return Some(Err(format!("{name} is back, and no device had begun")));
+        }
+        if self.has_run_agent && action.ends_boot() && !Safeguard::SpareHeardNode.is_enabled() {
+            return None;
+        }
+        if is_back {
+            return Some(Err(format!("{name} is back, so no device is tried again")));
+        }
+        let why = match self.cancellation? {
+            Cancellation::Unwanted => "the cluster does not want it any more",
+            Cancellation::NoQuorum if action.ends_boot() => {
+                "the node that coordinated it lost its quorum"
+            }
+            Cancellation::NoQuorum => "the node that coordinated it has no quorum",
+            Cancellation::TargetFenced => "it is being fenced",
+            Cancellation::Proven(_) => return None,
+        };
+        Some(Err(why.to_owned()))
+    }
+
+    /// Returns `true` if another fencing of the same target goes first: one whose device acts, then the one with the
+    /// lower id. Members that did not hear each other may both have begun one.
+    fn has_rival(&self, context: &Context) -> bool {
+        let rank = |record: &Record| (record.devices.is_empty(), record.id);
+        let Some(own) = context.history.get(self.id).filter(|own| own.is_fencing()) else {
+            return false;
+        };
+        context.in_progress().any(|other| {
+            other.is_fencing()
+                && other.request.target.is_same(&own.request.target)
+                && rank(other) < rank(own)
+        })
+    }
+}
+
+/// The `on` steps that are left of a reboot whose target is confirmed off.
+pub(super) struct PowerOn {
+    steps: Sequence,
+    offers: OfferTable,
+}
+
+impl PowerOn {
+    /// Starts the steps under a record of their own. All members then know that the target is being switched on,
+    /// and a later fencing stops that first.
+    pub(super) fn start(self, context: &Context, record: &Record) -> Fencing {
+        debug_assert_eq!(record.request.action, Action::On);
+        let phase = Phase::Restoring { steps: self.steps, call: None };
+        Fencing { role: Role::PowerOn, phase, offers: self.offers, ..Fencing::new(context, record) }
     }
 }

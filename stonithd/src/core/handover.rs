@@ -1,74 +1,69 @@
-//! A node that is to be fenced has another member coordinate that: it could not see it through.
+//! Requests to fence this node. Another member must coordinate them, because this node would not see the result.
 
-use model::NodeId;
+use std::collections::BTreeSet;
 
-use super::fencer::{Fencer, is_same};
+use model::{Monotonic, NodeId};
+
+use super::context::Context;
 use super::history::Record;
-use super::interface::{Effect, Message, Now};
+use super::interface::Message;
+use super::outbox::Outbox;
 use super::request::Request;
 
-impl Fencer {
-    /// Has another member coordinate the fencing of this node; false if there is none.
-    pub(super) fn hand_over(&mut self, request: &Request, out: &mut Vec<Effect>) -> bool {
-        if request.target.node != Some(self.me) || !request.action.ends_boot() {
-            return false;
+/// If a member does not acknowledge a request within this time, the next member is asked.
+const ACKNOWLEDGE_TIMEOUT_MS: u64 = 5_000;
+
+/// Requests to fence this node that another member has not acknowledged yet.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Handovers(Vec<Handover>);
+
+#[derive(Clone, Debug)]
+struct Handover {
+    request: Request,
+    /// The member that was asked last, and the deadline of its acknowledgement.
+    current: Option<(NodeId, Monotonic)>,
+    asked: BTreeSet<NodeId>,
+}
+
+impl Handovers {
+    pub(super) fn add(&mut self, request: Request) {
+        if !self.0.iter().any(|known| known.request.target.is_same(&request.target)) {
+            self.0.push(Handover { request, current: None, asked: BTreeSet::new() });
         }
-        let Some(to) = self.others().first().copied() else { return false };
-        if !self.handed_over.iter().any(|(known, _)| is_same(&known.target, &request.target)) {
-            self.handed_over.push((request.clone(), to));
-            out.push(Effect::Send { to, message: Message::TakeOver(request.clone()) });
-        }
-        true
     }
 
-    /// Another member has handed over its own fencing, and is told how that stands.
-    pub(super) fn take_over(
-        &mut self,
-        now: Now,
-        from: NodeId,
-        request: Request,
-        out: &mut Vec<Effect>,
-    ) {
-        let target = request.target.clone();
-        if let Some(boot) = target.boot.filter(|boot| !self.view.has_boot(from, *boot)) {
-            self.spoke_in.insert(from, boot);
-        }
-        self.fence(now, None, request, out);
-        let covers = |record: &&Record| {
-            record.request.action.ends_boot()
-                && is_same(&record.request.target, &target)
-                && (!record.has_ended() || record.proves_off())
+    /// Asks the next member where the last one is lost or late. Returns the requests for which no member is left.
+    pub(super) fn advance(&mut self, context: &Context, out: &mut Outbox<'_>) -> Vec<Request> {
+        let Context { now, cluster, .. } = context;
+        let is_exhausted = |handover: &mut Handover| {
+            let may_answer =
+                |(node, deadline)| cluster.is_present(node) && now.monotonic < deadline;
+            if handover.current.is_some_and(may_answer) {
+                return false;
+            }
+            let Some(next) = cluster.others().find(|node| !handover.asked.contains(node)) else {
+                return true;
+            };
+            handover.asked.insert(next);
+            handover.current = Some((next, now.monotonic + ACKNOWLEDGE_TIMEOUT_MS));
+            out.send(next, Message::TakeOver(handover.request.clone()));
+            false
         };
-        if let Some(record) = self.history.all().find(covers) {
-            let message = Message::Records(vec![record.clone()]);
-            out.push(Effect::Send { to: from, message });
-        }
+        self.0.extract_if(.., is_exhausted).map(|handover| handover.request).collect()
     }
 
-    /// Removes the handed-over requests that a record shows to be in progress or done; true if there were any.
-    pub(super) fn is_taken_over(&mut self, record: &Record, is_news: bool) -> bool {
-        if !record.request.action.ends_boot() || !(is_news || record.proves_off()) {
-            return false;
-        }
-        let awaited = self.handed_over.len();
-        self.handed_over.retain(|(request, _)| !is_same(&request.target, &record.request.target));
-        self.handed_over.len() < awaited
+    /// Removes the requests that a record covers. Returns `true` if there were any.
+    pub(super) fn acknowledge(&mut self, record: &Record) -> bool {
+        let before = self.0.len();
+        let Request { target, action, .. } = &record.request;
+        self.0.retain(|known| !(action.ends_boot() && known.request.target.is_same(target)));
+        self.0.len() < before
     }
 
-    /// The link to a member is new: what it was told may be lost with the old one.
-    pub(super) fn repeat_handover(&self, node: NodeId, out: &mut Vec<Effect>) {
-        for (request, to) in self.handed_over.iter().filter(|(_, to)| *to == node) {
-            out.push(Effect::Send { to: *to, message: Message::TakeOver(request.clone()) });
-        }
-    }
-
-    /// Finds others for what was handed over to members that are lost.
-    pub(super) fn hand_over_again(&mut self, now: Now, out: &mut Vec<Effect>) {
-        let members = &self.view.members;
-        let is_lost = |(_, to): &mut (Request, NodeId)| !members.contains_key(to);
-        let lost: Vec<_> = self.handed_over.extract_if(.., is_lost).collect();
-        for (request, _) in lost {
-            self.fence(now, None, request, out);
+    /// Repeats the requests to a member whose connection is new.
+    pub(super) fn repeat(&self, node: NodeId, out: &mut Outbox<'_>) {
+        for handover in self.0.iter().filter(|one| one.current.is_some_and(|(to, _)| to == node)) {
+            out.send(node, Message::TakeOver(handover.request.clone()));
         }
     }
 }

@@ -1,11 +1,11 @@
 //! The history of fencings, which all members have: who asked, why, what acted, what it said.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{BootId, NodeId, WallTime};
 use serde::{Deserialize, Serialize};
 
-use super::request::{FencingId, Request};
+use super::request::{FencingId, Request, Target};
 
 /// Fencings that are remembered after their end.
 const RECORDS_MAX: usize = 500;
@@ -48,6 +48,12 @@ pub struct Record {
     /// Whether the target was met again in the same boot: whoever confirmed the fencing was wrong.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refuted: bool,
+    /// The fencing only cut off storage or network, and the target has returned or was unfenced since.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lifted: bool,
+    /// Set if this record switches the devices of an earlier reboot on again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub completes: Option<FencingId>,
     /// Devices that reported success while the target went on answering.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disproved: Vec<String>,
@@ -70,7 +76,15 @@ impl Record {
 
     /// Tells whether it proves that what ran on its target does not run any more.
     pub fn proves_off(&self) -> bool {
-        self.state == State::Done && self.request.action.ends_boot() && !self.refuted
+        self.state == State::Done
+            && self.request.action.ends_boot()
+            && !self.refuted
+            && !self.lifted
+    }
+
+    /// Returns `true` if the record switches its target off and neither has ended nor waits for an operator.
+    pub fn is_fencing(&self) -> bool {
+        self.state == State::Pending && self.request.action.ends_boot()
     }
 
     /// Says why it proves nothing, if its target was met again in the same boot.
@@ -80,10 +94,12 @@ impl Record {
     }
 }
 
-/// All that is known.
+/// The records of all members.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
     records: BTreeMap<FencingId, Known>,
+    /// The records that have not ended. Each event reads them, so they have an index.
+    open: BTreeSet<FencingId>,
 }
 
 #[derive(Clone, Debug)]
@@ -102,13 +118,25 @@ impl History {
         self.records.get(&id).map(|known| &known.record)
     }
 
+    /// Returns the records that have not ended.
+    pub(super) fn open(&self) -> impl Iterator<Item = &Record> {
+        self.open.iter().filter_map(|id| self.get(*id))
+    }
+
+    /// Returns a record that confirms that this boot of a node is off.
+    pub(super) fn proof_of(&self, target: &Target) -> Option<&Record> {
+        let key = (target.node, Some(target.boot?));
+        self.all().find(|record| {
+            record.proves_off() && (record.request.target.node, record.request.target.boot) == key
+        })
+    }
+
     /// Takes a record in; true if the fencing ended with it. What has ended does not begin again, but
     /// a coordinator that was lost may be back and at work.
     pub(super) fn take(&mut self, record: Record, first_hand: bool) -> bool {
-        if record.refuted
-            && let Some(known) = self.records.get_mut(&record.id)
-        {
-            known.record.refuted = true;
+        if let Some(known) = self.records.get_mut(&record.id) {
+            known.record.refuted |= record.refuted;
+            known.record.lifted |= record.lifted;
         }
         let known = self.records.get(&record.id);
         let (was_done, had_ended) = known.map_or((false, false), |known| {
@@ -120,6 +148,11 @@ impl History {
             return false;
         }
         let ends = record.has_ended() && (is_done || !had_ended);
+        if record.has_ended() {
+            self.open.remove(&record.id);
+        } else {
+            self.open.insert(record.id);
+        }
         self.records.insert(record.id, Known { record, first_hand });
         while self.records.len() > RECORDS_MAX {
             let ended = self.all().filter(|record| record.has_ended());
@@ -140,6 +173,18 @@ impl History {
             }
         }
         refuted
+    }
+
+    /// Marks the selected proofs as lifted, and returns them.
+    pub(super) fn lift(&mut self, is_selected: impl Fn(&Record) -> bool) -> Vec<Record> {
+        let records = self.records.values_mut().map(|known| &mut known.record);
+        let selected = records.filter(|record| record.proves_off() && is_selected(record));
+        selected
+            .map(|record| {
+                record.lifted = true;
+                record.clone()
+            })
+            .collect()
     }
 
     /// Forgets those that ended, of one target or of all.

@@ -1,4 +1,4 @@
-//! What the fencer is told and what it answers.
+//! The events, effects and messages of the fencer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -42,6 +42,8 @@ pub enum Event {
     Active(Vec<String>),
     /// What an agent says of itself, or why it says nothing.
     Described { agent: String, traits: Result<AgentTraits, String> },
+    /// An earlier incarnation of this node daemon started an agent; `AgentEnded` follows.
+    Inherited { run: u64, origin: CallOrigin },
     /// An agent has ended: what it printed, or why it failed.
     AgentEnded { run: u64, result: Result<String, String> },
     /// Time passed.
@@ -57,8 +59,8 @@ pub struct Now {
     pub wall: WallTime,
 }
 
-/// What an agent is given.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// One run of a fence agent.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgentCall {
     /// The device, for its secrets.
     pub device: String,
@@ -70,6 +72,18 @@ pub struct AgentCall {
     pub parameters: Vec<(String, String)>,
     /// Milliseconds until it is killed.
     pub timeout_ms: u64,
+    /// Set if the agent acts on a target. If the node daemon restarts meanwhile, the I/O layer reports the run
+    /// with [`Event::Inherited`].
+    pub origin: Option<CallOrigin>,
+}
+
+/// The fencing for which an agent runs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CallOrigin {
+    /// The coordinator's call.
+    pub call: Call,
+    /// The request behind the call, if the coordinator's record had arrived.
+    pub request: Option<Request>,
 }
 
 /// What must now be done, in order.
@@ -86,6 +100,8 @@ pub enum Effect {
     Stop { run: u64 },
     /// A fencing has ended, whoever coordinated it. All members hear of it.
     Ended(Record),
+    /// The set of nodes that are being fenced has changed; see [`super::Fencer::targets`].
+    TargetsChanged,
     /// Answer a client.
     Answer { client: ClientId, result: Result<String, String> },
     /// Something an operator should read.

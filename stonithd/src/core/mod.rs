@@ -1,39 +1,51 @@
 //! The fencer's decisions: no clock, no files, no processes. ARCHITECTURE.md has the contract.
 //!
-//! Each node has a fencer. The one that is asked coordinates the fencing ([`fencing`]): it asks all
-//! members which of their devices can act on the target, and has one member after another use them.
-//! What a member does for others is in [`calls`] (running agents) and [`offers`] (which devices it
-//! can use). Where no device is left, the target may have ended by itself ([`self_fencing`]).
-//! [`history`] is the same on all members; [`records`] has what follows when it changes. [`handover`]
-//! is for a node that is to fence itself, [`unfencing`] keeps fencing and switching on apart, and
-//! [`rivals`] has one of two members fence a node that both want off.
+//! Each node has a [`Fencer`]. The fencer that receives a request coordinates the fencing: it asks all
+//! members which devices they can use on the target, and has one member after another run an agent.
+//!
+//! Each duty owns its state:
+//!
+//! | module | state |
+//! |---|---|
+//! | [`fencing`] | one fencing that this node coordinates, with its phase |
+//! | [`discovery`] | open questions about which devices can act on a target |
+//! | [`jobs`] | agents that wait or run on this node |
+//! | [`handover`] | requests to fence this node, which another member must coordinate |
+//! | [`clients`] | tools that wait for a result |
+//!
+//! All duties read the [`context`]: the [`cluster`], the [`catalog`] of devices, the [`history`] that all members
+//! share, and the watchdogs ([`self_fencing`]). They talk to each other through the [`outbox`], with the same
+//! messages that they send to other members.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
-mod calls;
+mod catalog;
+mod clients;
+mod cluster;
+mod context;
 pub mod device;
+mod discovery;
 mod faults;
 mod fencer;
 mod fencing;
 mod handover;
 pub mod history;
 mod interface;
+mod jobs;
 mod limit;
 mod offers;
-mod records;
+mod outbox;
 mod request;
-mod rivals;
 mod self_fencing;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
 mod tests;
-mod topology;
-mod unfencing;
+pub mod topology;
 
 pub use faults::faults;
 pub use fencer::Fencer;
 pub use history::{Record, State};
-pub use interface::{AgentCall, Effect, Event, Message, Now};
+pub use interface::{AgentCall, CallOrigin, Effect, Event, Message, Now};
 pub use request::{Action, ClientId, FencingId, Request, Target};
 pub use self_fencing::Guard;

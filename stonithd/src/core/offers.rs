@@ -1,14 +1,8 @@
-//! Which devices this node can use on a target. Some agents have to be asked for it; what is known
-//! at once is said at once.
+//! The response to the question which devices a member can use on a target.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use model::{Monotonic, NodeId};
 use serde::{Deserialize, Serialize};
-
-use super::request::{Action, FencingId};
-
-mod answers;
 
 /// A device that can act on the target.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,9 +20,12 @@ pub struct Offer {
     /// Whoever offers it says when it begins (`Message::Began`), which not all versions do.
     #[serde(default)]
     pub tells_begin: bool,
+    /// A reboot with this device leaves the target off.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub stays_off: bool,
 }
 
-/// What a member can do about a target.
+/// The devices that one member can use on a target.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offers {
     /// Devices that can act on it.
@@ -38,27 +35,4 @@ pub struct Offers {
     /// Why that can't be known of a device: what its agent said.
     #[serde(default)]
     pub failures: BTreeMap<String, String>,
-}
-
-/// A member's question that is not answered to the end.
-#[derive(Clone, Debug)]
-pub(super) struct Question {
-    pub(super) from: NodeId,
-    fencing: FencingId,
-    target: String,
-    action: Action,
-    asked: Monotonic,
-    /// What agents said of the target; an error if they can't act on it.
-    known: BTreeMap<String, Result<(), String>>,
-    told: Option<Offers>,
-}
-
-/// What an agent listed last.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Listed {
-    names: BTreeSet<String>,
-    /// When it did.
-    at: Option<Monotonic>,
-    /// Why it could not since.
-    failed: Option<(Monotonic, String)>,
 }

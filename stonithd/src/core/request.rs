@@ -1,4 +1,4 @@
-//! What is asked of a fencer: what is to be done, to whom, and for whom.
+//! Requests to a fencer: the action, the target and the client.
 
 use std::fmt;
 
@@ -76,7 +76,19 @@ pub struct Target {
     pub boot: Option<BootId>,
 }
 
-/// A wish for a fencing.
+impl Target {
+    /// Returns `true` if both targets name the same node, and do not name different boots.
+    pub(super) fn is_same(&self, other: &Self) -> bool {
+        let same_boot = self.boot.is_none() || other.boot.is_none() || self.boot == other.boot;
+        self.is_named(&other.name) && same_boot
+    }
+
+    pub(super) fn is_named(&self, name: &str) -> bool {
+        self.name.eq_ignore_ascii_case(name)
+    }
+}
+
+/// A request for a fencing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Request {
     /// Whom.

@@ -49,7 +49,7 @@ pub(super) enum Verdict {
     Off(String),
 }
 
-/// See the module.
+/// The watchdogs of all nodes, and the time since each node was lost.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SelfFencing {
     /// None: it follows from the watchdog of the node. Zero: no node is taken for off.

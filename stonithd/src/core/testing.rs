@@ -7,7 +7,7 @@ use model::{BootId, Incarnation, Member, Monotonic, NodeId, View, WallTime};
 
 use super::device::AgentTraits;
 use super::interface::{Message, Now};
-use super::{Action, ClientId, Effect, Event, Fencer, Record, Request, State, Target};
+use super::{Action, AgentCall, ClientId, Effect, Event, Fencer, Record, Request, State, Target};
 
 /// How a device answers.
 pub(super) type Answer = fn(&Device) -> Result<String, String>;
@@ -47,6 +47,10 @@ pub(super) struct World {
     pub(super) cuts_storage: bool,
     /// Boots of nodes that have started again.
     pub(super) boots: BTreeMap<NodeId, BootId>,
+    /// Every run of an agent, with its node and its number.
+    pub(super) calls: Vec<(NodeId, u64, AgentCall)>,
+    /// Agents do not answer the question for their metadata.
+    pub(super) withholds_metadata: bool,
 }
 
 pub(super) fn works(_: &Device) -> Result<String, String> {
@@ -114,6 +118,8 @@ impl World {
             answers: BTreeMap::new(),
             warnings: Vec::new(),
             boots: BTreeMap::new(),
+            calls: Vec::new(),
+            withholds_metadata: false,
             wrong: BTreeSet::new(),
             cuts_storage: false,
             loses: false,
@@ -137,7 +143,7 @@ impl World {
 
     /// Starts a node daemon again; the view stays.
     pub(super) fn restart(&mut self, node: u32, config: &Arc<cib::Element>) {
-        let (id, view) = (NodeId(node), self.fencers[&NodeId(node)].view.clone());
+        let (id, view) = (NodeId(node), self.fencers[&NodeId(node)].view().clone());
         self.fencers.insert(id, fencer(id, 2));
         self.introduce(id, config);
         self.tell(id, Event::View(view));
@@ -181,8 +187,8 @@ impl World {
         let views: Vec<(NodeId, View)> = self
             .fencers
             .iter()
-            .filter(|(id, fencer)| **id != lost && fencer.view.members.contains_key(&lost))
-            .map(|(id, fencer)| (*id, fencer.view.clone()))
+            .filter(|(id, fencer)| **id != lost && fencer.view().members.contains_key(&lost))
+            .map(|(id, fencer)| (*id, fencer.view().clone()))
             .collect();
         for (id, mut view) in views {
             view.number += 1;
@@ -212,6 +218,7 @@ impl World {
                         let Some(message) = self.translated(id, to, message) else { continue };
                         events.insert(0, (to, Event::Message { from: id, message }));
                     }
+                    Effect::Describe { .. } if self.withholds_metadata => {}
                     Effect::Describe { agent } => {
                         let actions = ["on", "off", "reboot", "status", "list"].map(str::to_owned);
                         let traits = AgentTraits {
@@ -234,11 +241,12 @@ impl World {
                             target: get("nodename"),
                             is_stopped: false,
                         };
-                        if device.action != "list" {
+                        if !matches!(device.action.as_str(), "list" | "status") {
                             let Device { on, id, action, target, .. } = &device;
                             self.used.push(format!("{id} {action} {target} on n{on}"));
                         }
                         self.running.push((self.now + self.takes_ms, id, run, device));
+                        self.calls.push((id, run, call));
                     }
                     Effect::Stop { run } => {
                         let now = self.now;
@@ -251,6 +259,7 @@ impl World {
                     }
                     Effect::Ended(record) => self.ended.entry(id).or_default().push(record),
                     Effect::Answer { client, result } => drop(self.answers.insert(client, result)),
+                    Effect::TargetsChanged => {}
                     Effect::Warn(text) => self.warnings.push(text),
                 }
             }
@@ -327,6 +336,21 @@ impl World {
 
     pub(super) fn fence(&mut self, at: u32, request: Request) {
         self.tell(NodeId(at), Event::Fence { client: None, request });
+    }
+
+    /// Returns `true` if a member knows that a node is being fenced.
+    pub(super) fn is_target(&self, at: u32, node: u32) -> bool {
+        self.fencers[&NodeId(at)].targets().any(|target| target.node == Some(NodeId(node)))
+    }
+
+    /// Runs until this many agents have begun to act on a target, and returns the time that took.
+    pub(super) fn run_until_used(&mut self, count: usize) -> u64 {
+        let began = self.now;
+        while self.used.len() < count {
+            assert!(self.now < began + 200_000, "{:?}", self.used);
+            self.run(10);
+        }
+        self.now - began
     }
 
     /// Returns how fencings ended, as one member has heard it.

@@ -128,7 +128,10 @@ impl Fencings {
     pub(in crate::core) fn awaited(&self, now: Monotonic) -> Vec<(NodeId, String)> {
         let under_way = self.under_way.iter().map(|(node, under_way)| {
             let seconds = now.since(under_way.since) / 1000;
-            (*node, format!("its fencing is under way for {seconds} s"))
+            let last = self.failed.get(node).map(|failed| &failed.reason);
+            let last =
+                last.map(|why| format!("; the last attempt failed: {why}")).unwrap_or_default();
+            (*node, format!("its fencing is under way for {seconds} s{last}"))
         });
         let failed = self.failed.iter().map(|(node, failed)| {
             let reason = match failed.again {

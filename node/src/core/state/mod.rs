@@ -1,6 +1,7 @@
 //! What the node daemon keeps beside its parts, each in a type that owns its fields. No file here
 //! imports the node daemon.
 
+mod admitted;
 mod going_alone;
 mod leaving;
 mod listening;
@@ -14,6 +15,7 @@ mod stopped_log;
 mod told_fencings;
 mod unwritten;
 
+pub(super) use admitted::Admitted;
 pub(super) use going_alone::GoingAlone;
 pub(super) use leaving::Leaving;
 pub(super) use listening::Listening;

@@ -3,4 +3,5 @@
 mod cluster;
 mod fencing;
 mod leaving;
+mod returning;
 mod standstill;

@@ -120,13 +120,18 @@ fn with_several_devices_all_are_off_before_one_is_on_again() {
         _ => works(device),
     };
     world.fence(1, request(2, Action::Reboot, true));
-    world.run(3_000);
+    world.run(10_000);
     let used: Vec<&str> = world.used.iter().map(String::as_str).collect();
     // the target itself is the last choice; each device is tried twice
     assert_eq!(used[..2], ["a reboot n2 on n1"; 2]);
     assert_eq!(used[2..4], ["a reboot n2 on n2"; 2]);
     assert_eq!(used[4..6], ["b off n2 on n1", "c off n2 on n1"]);
-    assert!(used[6..].iter().all(|use_| use_.contains(" on n2 ")), "{used:?}");
+    assert_eq!(used[6..], ["b on n2 on n1", "b on n2 on n1", "c on n2 on n1", "c on n2 on n1"]);
+    assert!(
+        world.warnings[0].starts_with("b could not switch n2 on again"),
+        "{:?}",
+        world.warnings
+    );
     assert!(world.ends(1)[0].contains("n2 off: b on n1 confirms 'off'"), "{:?}", world.ends(1));
 }
 

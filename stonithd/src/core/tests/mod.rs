@@ -1,4 +1,9 @@
-//! Stories of the fencers of a cluster.
+//! Tests of the fencers of a cluster.
 
+mod devices;
 mod fencing;
+mod late;
+mod limit;
 mod order;
+mod rivals;
+mod silence;

@@ -230,16 +230,17 @@ fn a_device_that_cannot_list_its_nodes_says_why_and_is_asked_again() {
     world.answer = |_| Err("login denied".to_owned());
     world.run(500);
     world.fence(1, request(2, Action::Off, true));
-    world.run(2_000);
-    let why = "it does not say which nodes it can act on: login denied";
+    world.run(5_000);
+    let why = "'list' failed: login denied; 'status' of n2 failed: login denied";
     let wanted = format!("n2 stays: f on n1: {why}; f on n2: {why}");
     assert_eq!(world.ends(1), [wanted]);
     world.answer = |device| match device.action.as_str() {
         "list" => Ok("n1\nn2\n".to_owned()),
+        "status" => Err("unknown action".to_owned()),
         _ => works(device),
     };
     world.fence(1, request(2, Action::Off, true));
-    world.run(2_000);
+    world.run(3_000);
     assert_eq!(world.used, ["f off n2 on n1"]);
 }
 

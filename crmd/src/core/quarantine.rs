@@ -1,0 +1,147 @@
+//! Readmits a node that was cut off from its storage and has returned without a reboot.
+//!
+//! Such a node may still run resources that are now active elsewhere. It must not be unfenced before all of them are
+//! known to be stopped, so its record stays `Fenced` until then:
+//!
+//! 1. While its history shows anything that may be active, its executor stops everything. The scheduler sees the node
+//!    as down, and so does not restart the copies that run elsewhere.
+//! 2. The scheduler sees the node in standby, and probes the resources without history. A restarted executor may not
+//!    know them. The plan's unfencing is skipped.
+//! 3. The log records the node as active, and the next plan unfences it.
+
+use std::collections::BTreeSet;
+
+use model::{ExecutorCommand, NodeId, Safeguard};
+
+use super::controller::Controller;
+use super::entry::{NodeRecord, RecordState};
+use super::interface::{Duty, Effect, Now};
+use super::sight;
+use super::state::{MemberState, QuarantineStage as Stage, Urgency};
+
+impl Controller {
+    /// Returns `true` if a member is in the boot that was fenced, and is waiting to be unfenced.
+    pub(super) fn is_quarantined(&self, node: NodeId) -> bool {
+        let is_fenced = |record: &NodeRecord| {
+            record.state == RecordState::Fenced
+                && !record.stays
+                && self.view.has_boot(node, record.boot)
+        };
+        self.config.options().unfencing
+            && Safeguard::UnfenceAfterStop.is_enabled()
+            && self.records.get(node).into_iter().chain(self.records.proposed(node)).any(is_fenced)
+    }
+
+    /// Returns `true` if unfencing a member would give storage to resources that are active elsewhere.
+    pub fn must_stay_cut_off(&self, node: NodeId) -> bool {
+        let is_cut_off = self.config.options().unfencing && self.is_cut_off(node);
+        self.is_quarantined(node) || (is_cut_off && self.may_run_anything(node))
+    }
+
+    /// Returns `true` unless the last operation of each resource on a node shows that it is stopped.
+    pub(super) fn may_run_anything(&self, node: NodeId) -> bool {
+        let activates =
+            self.in_flight.iter().any(|(key, _)| key.node == node && key.operation.may_activate());
+        activates || self.history_of(node).is_some_and(|history| sight::may_be_active(&history))
+    }
+
+    /// Moves each node in quarantine to its next stage.
+    pub(super) fn advance_quarantines(&mut self, now: Now, out: &mut Vec<Effect>) {
+        if self.duty() != Duty::Dc {
+            return;
+        }
+        let over = self.quarantines.nodes().filter(|node| !self.is_quarantined(*node));
+        for node in over.collect::<Vec<_>>() {
+            self.quarantines.remove(node);
+            self.admit(now, node, out);
+            self.want_plan(now, Urgency::Now, format!("{} may be unfenced", self.name(node)));
+        }
+        let joined = self.members.all().filter(|(_, member)| member.has_joined());
+        let waiting: Vec<NodeId> =
+            joined.map(|(node, _)| node).filter(|node| self.is_quarantined(*node)).collect();
+        for node in waiting {
+            self.advance_quarantine(now, node, out);
+        }
+    }
+
+    fn advance_quarantine(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let name = self.name(node);
+        match (self.quarantines.stage(node), self.may_run_anything(node)) {
+            (Some(Stage::Stopping), true) | (Some(Stage::Released), _) => {}
+            (None | Some(Stage::Probing { .. }), true) => {
+                self.quarantines.set(node, Stage::Stopping);
+                self.command(node, out, |_| ExecutorCommand::GiveWay { keeps_authority: true });
+                self.want_plan(
+                    now,
+                    Urgency::Now,
+                    format!("{name} was fenced and still runs resources"),
+                );
+            }
+            (None | Some(Stage::Stopping), false) => {
+                self.quarantines.set(node, Stage::Probing { unknown: None });
+                // An executor that has given way takes commands again after the next join.
+                self.reconnected(now, node, out);
+                self.want_plan(
+                    now,
+                    Urgency::Now,
+                    format!("{name} is probed before it is unfenced"),
+                );
+            }
+            (Some(Stage::Probing { unknown }), false) => {
+                let is_known = |id: &String| sight::has_history(self.status(), node, id);
+                let is_idle = !self.in_flight.iter().any(|(key, _)| key.node == node);
+                if is_idle && unknown.as_ref().is_some_and(|unknown| unknown.iter().all(is_known)) {
+                    self.quarantines.set(node, Stage::Released);
+                    self.admit(now, node, out);
+                }
+            }
+        }
+    }
+
+    /// Notes which resources the new plan probes on the nodes in quarantine.
+    pub(super) fn note_quarantine_probes(&mut self) {
+        let Some(transition) = &self.transition else { return };
+        for node in self.quarantines.nodes().collect::<Vec<_>>() {
+            if matches!(self.quarantines.stage(node), Some(Stage::Probing { .. })) {
+                let planned = transition.planned.iter().filter(|key| key.node == node);
+                let unknown: BTreeSet<String> =
+                    planned.map(|key| key.resource.to_string()).collect();
+                self.quarantines.set(node, Stage::Probing { unknown: Some(unknown) });
+            }
+        }
+    }
+
+    /// Takes the nodes on which a fence agent may act. They get no resources until it has ended.
+    pub(super) fn set_being_fenced(
+        &mut self,
+        now: Now,
+        nodes: BTreeSet<NodeId>,
+        out: &mut Vec<Effect>,
+    ) {
+        let former = std::mem::replace(&mut self.being_fenced, nodes);
+        for node in former {
+            if self.decides() && !self.being_fenced.contains(&node) {
+                self.admit(now, node, out);
+                self.send_held(now, node, out);
+            }
+        }
+    }
+
+    /// Returns `true` if a member must not be recorded as active yet.
+    pub(super) fn awaits_admission(&self, node: NodeId) -> bool {
+        let is_released = self.quarantines.stage(node) == Some(&Stage::Released);
+        self.is_being_fenced(node) || (self.is_quarantined(node) && !is_released)
+    }
+
+    pub(super) fn is_being_fenced(&self, node: NodeId) -> bool {
+        self.being_fenced.contains(&node) && Safeguard::HoldWhileFencing.is_enabled()
+    }
+
+    /// Has the log record that resources may run on a member that has joined.
+    fn admit(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let joined = self.members.get(node).filter(|member| member.has_joined());
+        if let Some(boot) = joined.map(MemberState::boot) {
+            self.propose_active(now, node, boot, true, out);
+        }
+    }
+}

@@ -1,0 +1,38 @@
+//! The progress of nodes that have returned after a fencing without a reboot.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::NodeId;
+
+/// The stage of each node in quarantine. A new DC starts again from the node's history.
+#[derive(Clone, Debug, Default)]
+pub(in crate::core) struct Quarantines(BTreeMap<NodeId, Stage>);
+
+/// The stage of one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::core) enum Stage {
+    /// The node's executor is stopping everything that it knows to be active.
+    Stopping,
+    /// Nothing is known to be active. `unknown` holds the resources that the latest plan probes there.
+    Probing { unknown: Option<BTreeSet<String>> },
+    /// All resources are stopped, and the log is recording the node as active.
+    Released,
+}
+
+impl Quarantines {
+    pub(in crate::core) fn stage(&self, node: NodeId) -> Option<&Stage> {
+        self.0.get(&node)
+    }
+
+    pub(in crate::core) fn set(&mut self, node: NodeId, stage: Stage) {
+        self.0.insert(node, stage);
+    }
+
+    pub(in crate::core) fn remove(&mut self, node: NodeId) {
+        self.0.remove(&node);
+    }
+
+    pub(in crate::core) fn nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.0.keys().copied()
+    }
+}

@@ -1,0 +1,140 @@
+//! Tests of nodes that return during or after their fencing.
+
+use model::{ExitCode, NodeId};
+
+use crate::core::interface::Input;
+use crate::core::message::{Action, FenceWish};
+use crate::core::testing::{Cluster, FENCED};
+
+fn nodes(count: u32) -> Vec<NodeId> {
+    (1..=count).map(NodeId).collect()
+}
+
+fn without(all: &[NodeId], lost: NodeId) -> Vec<NodeId> {
+    all.iter().copied().filter(|node| *node != lost).collect()
+}
+
+/// Has `a` prefer a node that is not the DC, and returns that node.
+fn prefer_follower(cluster: &mut Cluster) -> NodeId {
+    let (dc, home) = (cluster.dc(), cluster.follower());
+    let constraint = format!("<rsc_location id='l' rsc='a' node='n{home}' score='100'/>");
+    cluster.change(
+        dc,
+        &format!("<configuration><constraints>{constraint}</constraints></configuration>"),
+    );
+    cluster.run(2_000);
+    assert_eq!(cluster.home("a"), [home]);
+    home
+}
+
+#[test]
+fn a_node_that_reboots_while_its_device_is_slow_gets_no_resources_and_is_fenced_once() {
+    for (count, is_hit) in [(2, true), (2, false), (3, true), (3, false)] {
+        let mut cluster = Cluster::with(count, FENCED, &["a"]);
+        let home = prefer_follower(&mut cluster);
+        let (all, rest) = (nodes(count), without(&nodes(count), home));
+        cluster.slow_agents = Some(Vec::new());
+        cluster.power_off(home);
+        cluster.view(&rest, true);
+        cluster.run(1_000);
+        cluster.start(home, false);
+        cluster.view(&all, true);
+        cluster.run(3_000);
+        assert_eq!(cluster.host(home).executor.done, [""; 0], "{count} nodes");
+        assert_eq!(cluster.home("a").len(), usize::from(count > 2), "the reboot is proof enough");
+
+        let [(node, run)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
+        if is_hit {
+            cluster.power_off(home);
+        }
+        cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
+        cluster.run(1_000);
+        if is_hit {
+            cluster.view(&rest, true);
+            cluster.run(5_000);
+            assert_eq!(cluster.home("a").len(), 1, "{count} nodes");
+            cluster.start(home, false);
+            cluster.view(&all, true);
+        }
+        cluster.run(10_000);
+        assert_eq!(cluster.home("a"), [home], "{count} nodes, hit: {is_hit}");
+        assert_eq!(cluster.fenced, [""; 0], "no further agent ran");
+    }
+}
+
+/// Returns a cluster that has cut the home of `a` off from the disks while that node stood still, and that node.
+fn cut_off_while_paused(count: u32) -> (Cluster, NodeId) {
+    let mut cluster = Cluster::with(count, FENCED, &["a"]);
+    cluster.cuts_storage = true;
+    let meta = "<meta_attributes id='m'><nvpair id='m-p' name='provides' value='unfencing'/></meta_attributes>";
+    let device =
+        format!("<primitive id='device' class='stonith' type='fence_story'>{meta}</primitive>");
+    cluster.change(
+        cluster.dc(),
+        &format!("<configuration><resources>{device}</resources></configuration>"),
+    );
+    let home = prefer_follower(&mut cluster);
+    cluster.fenced.clear();
+    cluster.host(home).stalled = true;
+    let rest = without(&nodes(count), home);
+    cluster.view(&rest, true);
+    cluster.run(5_000);
+    assert_eq!(
+        (cluster.fenced.clone(), cluster.home("a").len()),
+        (vec![format!("reboot n{home}")], 2)
+    );
+    (cluster, home)
+}
+
+fn resume(cluster: &mut Cluster, node: NodeId, count: u32) {
+    cluster.host(node).stalled = false;
+    cluster.view(&nodes(count), true);
+    for other in without(&nodes(count), node) {
+        cluster.break_link(node, other);
+        cluster.break_link(other, node);
+    }
+    cluster.run(5_000);
+}
+
+#[test]
+fn a_node_that_was_cut_off_from_the_disks_is_unfenced_only_when_it_runs_nothing() {
+    for (count, forgets) in [(2, false), (2, true), (3, false), (3, true)] {
+        let (mut cluster, home) = cut_off_while_paused(count);
+        if forgets {
+            cluster.restart_executor(home);
+        }
+        cluster.host(home).executor.stubborn.insert("a".into());
+        resume(&mut cluster, home, count);
+        let case = format!("{count} nodes, history lost: {forgets}");
+        assert_eq!(cluster.fenced.len(), 1, "{case}: {:?}", cluster.fenced);
+        let dc = cluster.dc();
+        let waiting = cluster.core(dc).waiting(cluster.clocks()).join("\n");
+        assert!(
+            waiting.contains(&format!("n{home} was fenced and has returned")),
+            "{case}: {waiting}"
+        );
+        let (target, action) = (format!("n{home}"), stonithd::core::Action::On);
+        let wish = FenceWish { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
+        let by_hand = cluster.act(dc, Action::Fence(wish));
+        assert_eq!(cluster.code(by_hand), Some(ExitCode::Error), "{case}");
+    }
+}
+
+#[test]
+fn a_node_that_was_cut_off_from_the_disks_serves_again_without_a_reboot() {
+    for (count, forgets) in [(2, false), (2, true), (3, false), (3, true)] {
+        let (mut cluster, home) = cut_off_while_paused(count);
+        if forgets {
+            cluster.restart_executor(home);
+        }
+        cluster.host(home).executor.done.clear();
+        resume(&mut cluster, home, count);
+        let case = format!("{count} nodes, history lost: {forgets}");
+        assert_eq!(cluster.fenced, [format!("reboot n{home}"), format!("on n{home}")], "{case}");
+        assert_eq!(cluster.home("a"), [home], "{case}");
+        let done = cluster.host(home).executor.done.iter();
+        let changes: Vec<&String> =
+            done.filter(|done| *done == "stop a" || *done == "start a").collect();
+        assert_eq!(changes[..2], ["stop a", "start a"], "{case}");
+    }
+}

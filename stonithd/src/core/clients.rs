@@ -1,0 +1,36 @@
+//! Tools that wait for the end of a fencing.
+
+use super::history::{Record, State};
+use super::interface::Effect;
+use super::outbox::Outbox;
+use super::request::{Action, ClientId, Request, Target};
+
+/// The waiting clients, each with the target and the action that it asked for.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Clients(Vec<(ClientId, Target, Action)>);
+
+impl Clients {
+    pub(super) fn add(&mut self, client: ClientId, request: &Request) {
+        self.0.push((client, request.target.clone(), request.action));
+    }
+
+    /// Answers the clients that waited for a fencing that has ended.
+    pub(super) fn answer(&mut self, record: &Record, out: &mut Outbox<'_>) {
+        let Request { target, action: done, .. } = &record.request;
+        let waits = |(_, other, action): &mut (ClientId, Target, Action)| {
+            other.is_same(target) && action.ends_boot() == done.ends_boot()
+        };
+        for (client, _, action) in self.0.extract_if(.., waits) {
+            let result = match &record.state {
+                State::Failed(why) => Err(why.clone()),
+                State::Done if record.refuted => Err(record.why_refuted()),
+                State::Done if (action, *done) == (Action::Off, Action::Reboot) => Err(format!(
+                    "{} was being rebooted already, and is not switched off: ask for that again",
+                    target.name
+                )),
+                State::Done | State::Pending | State::Held(_) => Ok(record.proof.clone()),
+            };
+            out.push(Effect::Answer { client, result });
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! The nodes of the cluster as the fencer sees them.
+
+use std::collections::BTreeMap;
+
+use model::{BootId, NodeId, NodeName, View};
+
+use super::request::Target;
+
+/// The configured nodes and the current view.
+#[derive(Clone, Debug)]
+pub(super) struct Cluster {
+    me: NodeId,
+    view: View,
+    nodes: BTreeMap<NodeId, NodeName>,
+    /// A node counts as lost after this silence.
+    token_ms: u64,
+    /// Boots that members have named in their own messages, and that the view does not show yet.
+    announced_boots: BTreeMap<NodeId, BootId>,
+}
+
+impl Cluster {
+    pub(super) fn new(me: NodeId) -> Self {
+        let (nodes, announced_boots) = (BTreeMap::new(), BTreeMap::new());
+        Self { me, view: View::default(), nodes, token_ms: 0, announced_boots }
+    }
+
+    pub(super) fn set_token(&mut self, token_ms: u64) {
+        self.token_ms = token_ms;
+    }
+
+    pub(super) fn set_nodes(&mut self, nodes: BTreeMap<NodeId, NodeName>) {
+        self.nodes = nodes;
+    }
+
+    /// Installs a view and returns the previous one.
+    pub(super) fn set_view(&mut self, view: View) -> View {
+        self.announced_boots.retain(|node, boot| !view.has_boot(*node, *boot));
+        std::mem::replace(&mut self.view, view)
+    }
+
+    /// Notes that a member runs in this boot, even if the view still shows an earlier one.
+    pub(super) fn announce_boot(&mut self, node: NodeId, boot: BootId) {
+        if !self.view.has_boot(node, boot) {
+            self.announced_boots.insert(node, boot);
+        }
+    }
+
+    pub(super) fn me(&self) -> NodeId {
+        self.me
+    }
+
+    pub(super) fn view(&self) -> &View {
+        &self.view
+    }
+
+    pub(super) fn token_ms(&self) -> u64 {
+        self.token_ms
+    }
+
+    /// Returns the number of configured nodes.
+    pub(super) fn size(&self) -> usize {
+        self.nodes.len()
+    }
+
+    /// Returns `true` for this node and for the members of the view.
+    pub(super) fn is_present(&self, node: NodeId) -> bool {
+        node == self.me || self.view.members.contains_key(&node)
+    }
+
+    /// Returns the members other than this node.
+    pub(super) fn others(&self) -> impl Iterator<Item = NodeId> {
+        self.view.members.keys().copied().filter(|node| *node != self.me)
+    }
+
+    pub(super) fn name_of(&self, node: NodeId) -> String {
+        let member = self.view.members.get(&node).map(|member| &member.name);
+        let name = member.or_else(|| self.nodes.get(&node));
+        name.map_or_else(|| node.to_string(), ToString::to_string)
+    }
+
+    /// Returns the boot in which the target is a member.
+    pub(super) fn boot_of(&self, target: &Target) -> Option<BootId> {
+        Some(self.view.members.get(&target.node?)?.boot)
+    }
+
+    pub(super) fn is_member(&self, target: &Target) -> bool {
+        self.boot_of(target).is_some()
+    }
+
+    /// Returns `true` if the target is a member in the boot that is to be fenced.
+    pub(super) fn is_running(&self, target: &Target) -> bool {
+        target.boot.is_some() && self.boot_of(target) == target.boot
+    }
+
+    /// Returns `true` if the target is a member in a later boot. The boot that is to be fenced has ended then.
+    pub(super) fn has_rebooted(&self, target: &Target) -> bool {
+        let (Some(node), Some(fenced)) = (target.node, target.boot) else { return false };
+        let is_view_behind = self.announced_boots.get(&node) == Some(&fenced);
+        !is_view_behind && self.boot_of(target).is_some_and(|boot| boot != fenced)
+    }
+}

@@ -1,0 +1,59 @@
+//! The state that all duties of the fencer read. Only [`super::Fencer`] changes it.
+
+use std::borrow::Cow;
+
+use pengine::FenceDevice;
+
+use super::catalog::Catalog;
+use super::cluster::Cluster;
+use super::history::{History, Record};
+use super::interface::{Call, Now};
+use super::request::Action;
+use super::self_fencing::SelfFencing;
+
+/// The time of the current event, and the fencer's knowledge of the cluster.
+#[derive(Clone, Debug)]
+pub(super) struct Context {
+    pub(super) now: Now,
+    pub(super) cluster: Cluster,
+    pub(super) catalog: Catalog,
+    pub(super) history: History,
+    pub(super) self_fencing: SelfFencing,
+}
+
+impl Context {
+    /// Returns a device with the parameters that its rules give on this node.
+    pub(super) fn local_device(&self, id: &str) -> Option<Cow<'_, FenceDevice>> {
+        Some(self.catalog.device(id)?.on(&self.cluster.name_of(self.cluster.me())))
+    }
+
+    /// Returns the devices that this node may use, with the parameters that their rules give here.
+    pub(super) fn usable_devices(&self) -> impl Iterator<Item = Cow<'_, FenceDevice>> {
+        let me = self.cluster.name_of(self.cluster.me());
+        let devices = self.catalog.devices().iter();
+        let allowed: Vec<&FenceDevice> =
+            devices.filter(|one| !one.forbidden_on.contains(&me)).collect();
+        allowed.into_iter().map(move |one| one.on(&me))
+    }
+
+    /// Returns the records that have not ended and whose coordinator is present.
+    pub(super) fn in_progress(&self) -> impl Iterator<Item = &Record> {
+        self.history.open().filter(|record| self.cluster.is_present(record.id.by))
+    }
+
+    /// Returns `true` if any member is fencing this node.
+    pub(super) fn is_being_fenced(&self, name: &str) -> bool {
+        self.in_progress().any(|record| record.is_fencing() && record.request.target.is_named(name))
+    }
+
+    /// Returns `true` if a call switches a node on, and is not a step of a fencing that is still in progress.
+    pub(super) fn is_unfencing(&self, call: &Call) -> bool {
+        let record = self.history.get(call.fencing);
+        call.action == Action::On && record.is_none_or(|record| !record.request.action.ends_boot())
+    }
+}
+
+/// Returns `true` if a device of this fencing cuts off storage or network, and leaves its target running.
+pub(super) fn cuts_storage(catalog: &Catalog, record: &Record) -> bool {
+    record.devices.iter().any(|device| catalog.unfences(device))
+}

@@ -1,0 +1,213 @@
+//! Answers a coordinator's question which devices this node can use on a target.
+//!
+//! Some agents must be asked with `list` or `status`. The devices that are known already are offered at once, and
+//! further responses follow.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::{Monotonic, NodeId};
+use pengine::FenceDevice;
+
+use super::context::Context;
+use super::device::{self, AgentTraits, Coverage, HostCheck};
+use super::interface::{Effect, Message};
+use super::jobs::{Check, CheckResult, Jobs};
+use super::offers::{Offer, Offers};
+use super::outbox::Outbox;
+use super::request::{Action, FencingId};
+
+/// If a target is missing in a list that is older than this, the agent is asked again.
+const LIST_MAX_AGE_MS: u64 = 60_000;
+
+/// The open questions, and the targets that agents have listed.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Discovery {
+    questions: Vec<Question>,
+    lists: BTreeMap<String, TargetList>,
+}
+
+/// A question that has not been answered completely.
+#[derive(Clone, Debug)]
+struct Question {
+    fencing: FencingId,
+    target: String,
+    action: Action,
+    asked: Monotonic,
+    /// The result of `status` for the target, by device.
+    statuses: BTreeMap<String, Result<(), String>>,
+    last_response: Option<Offers>,
+}
+
+/// The results of one device's `list`.
+#[derive(Clone, Debug, Default)]
+struct TargetList {
+    /// The digest of the device's parameters. The list is void when they change.
+    digest: String,
+    success: Option<(Monotonic, BTreeSet<String>)>,
+    /// A failure after the last success.
+    failure: Option<(Monotonic, String)>,
+}
+
+impl Discovery {
+    /// Takes a question. A repeated question replaces the earlier one, because its response was lost.
+    pub(super) fn ask(
+        &mut self,
+        context: &Context,
+        fencing: FencingId,
+        (target, action): (String, Action),
+        out: &mut Outbox<'_>,
+    ) {
+        self.questions.retain(|known| known.fencing != fencing);
+        let (asked, statuses) = (context.now.monotonic, BTreeMap::new());
+        self.questions.push(Question {
+            fencing,
+            target,
+            action,
+            asked,
+            statuses,
+            last_response: None,
+        });
+        // The agent may have been installed since. The next question profits from the result.
+        for agent in context.catalog.failed_agents() {
+            out.push(Effect::Describe { agent: agent.clone() });
+        }
+    }
+
+    /// Drops the questions of coordinators that are gone.
+    pub(super) fn retain_coordinators(&mut self, is_present: impl Fn(NodeId) -> bool) {
+        self.questions.retain(|question| is_present(question.fencing.by));
+    }
+
+    /// Drops outdated lists, and asks agents for their lists before a fencing needs them.
+    pub(super) fn prefetch_lists(&mut self, context: &Context, jobs: &mut Jobs) {
+        let digest = |id: &str| context.catalog.device(id).map(device::digest);
+        self.lists.retain(|id, list| digest(id).is_some_and(|digest| digest == list.digest));
+        for device in context.usable_devices().filter(|one| !self.lists.contains_key(&one.id)) {
+            if let Some(Ok(traits)) = context.catalog.traits(&device.agent)
+                && device::host_check(&device, traits) == HostCheck::DynamicList
+            {
+                jobs.check(&device.id, Check::List);
+            }
+        }
+    }
+
+    /// Takes the result of `list` or `status`. After a failed `list` the previous list still counts.
+    pub(super) fn take_result(&mut self, context: &Context, result: CheckResult) {
+        let CheckResult { device, check, output } = result;
+        match check {
+            Check::List => {
+                let digest = context.catalog.device(&device).map(device::digest);
+                let list = self.lists.entry(device).or_default();
+                let now = context.now.monotonic;
+                list.digest = digest.unwrap_or_default();
+                list.failure = None;
+                match output {
+                    Ok(output) => list.success = Some((now, device::listed(&output))),
+                    Err(why) => list.failure = Some((now, why)),
+                }
+            }
+            Check::Status { target } => {
+                for question in self.questions.iter_mut().filter(|one| one.target == target) {
+                    question.statuses.insert(device.clone(), output.clone().map(drop));
+                }
+            }
+        }
+    }
+
+    /// Sends each coordinator the offers that have changed, and starts the checks that are missing.
+    pub(super) fn respond(&mut self, context: &Context, jobs: &mut Jobs, out: &mut Outbox<'_>) {
+        let lists = &self.lists;
+        self.questions.retain_mut(|question| {
+            let offers = question.offers(context, lists, jobs);
+            let is_open = offers.unknown > 0;
+            if question.last_response.as_ref() != Some(&offers) {
+                question.last_response = Some(offers.clone());
+                out.send(
+                    question.fencing.by,
+                    Message::Offers { fencing: question.fencing, offers },
+                );
+            }
+            is_open
+        });
+    }
+}
+
+impl Question {
+    fn offers(
+        &self,
+        context: &Context,
+        lists: &BTreeMap<String, TargetList>,
+        jobs: &mut Jobs,
+    ) -> Offers {
+        let mut offers = Offers::default();
+        for device in context.usable_devices() {
+            let traits = match context.catalog.traits(&device.agent) {
+                Some(Ok(traits)) => traits,
+                Some(Err(why)) => {
+                    let none = AgentTraits::default();
+                    if device::coverage(&device, &none, &self.target, None, None) != Coverage::No {
+                        offers.failures.insert(device.id.clone(), why.clone());
+                    }
+                    continue;
+                }
+                None => {
+                    offers.unknown += 1;
+                    continue;
+                }
+            };
+            let status = self.statuses.get(&device.id);
+            let status = status.map(|status| status.as_ref().copied().map_err(String::as_str));
+            let tries_status = device::falls_back_to_status(&device, traits)
+                && status.is_none_or(|status| status.is_ok());
+            let list = lists.get(&device.id);
+            let list = list.and_then(|list| self.usable_list(context, &device, list, tries_status));
+            match device::coverage(&device, traits, &self.target, list, status) {
+                Coverage::Yes => offers.devices.push(self.offer(context, &device, traits)),
+                Coverage::No => {}
+                Coverage::Unknown(why) => drop(offers.failures.insert(device.id.clone(), why)),
+                Coverage::NeedsList => {
+                    jobs.check(&device.id, Check::List);
+                    offers.unknown += 1;
+                }
+                Coverage::NeedsStatus => {
+                    jobs.check(&device.id, Check::Status { target: self.target.clone() });
+                    offers.unknown += 1;
+                }
+            }
+        }
+        offers
+    }
+
+    /// Returns the stored result of `list` if it is good enough for this question. An earlier failure is good
+    /// enough while `status` may still succeed, because a `list` that hangs would delay each fencing.
+    fn usable_list<'a>(
+        &self,
+        context: &Context,
+        device: &FenceDevice,
+        list: &'a TargetList,
+        tries_status: bool,
+    ) -> Option<Result<&'a BTreeSet<String>, &'a str>> {
+        let success = list.success.as_ref().filter(|(at, names)| {
+            context.now.monotonic.since(*at) < LIST_MAX_AGE_MS
+                || device::is_listed(device, names, &self.target)
+        });
+        let failure = list.failure.as_ref().filter(|(at, _)| *at >= self.asked || tries_status);
+        success.map(|(_, names)| Ok(names)).or(failure.map(|(_, why)| Err(why.as_str())))
+    }
+
+    fn offer(&self, context: &Context, device: &FenceDevice, traits: &AgentTraits) -> Offer {
+        let catalog = &context.catalog;
+        let (_, delay) = device::delay_ms(device, &self.target);
+        let timeout =
+            device::timeout_ms(device, traits, self.action.as_str(), catalog.timeout_ms());
+        Offer {
+            device: device.id.clone(),
+            verified: catalog.is_active(&device.id),
+            unfences: catalog.unfences(&device.id),
+            on_target: traits.on_target,
+            patience_ms: delay + timeout,
+            tells_begin: true,
+            stays_off: device::stays_off(device, traits),
+        }
+    }
+}

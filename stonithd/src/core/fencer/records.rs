@@ -1,0 +1,181 @@
+//! Keeps the history the same on all members, and acts on each change of a record.
+
+use model::{NodeId, View};
+
+use super::Fencer;
+use crate::core::context::{Context, cuts_storage};
+use crate::core::fencing::{Cancellation, Fencing};
+use crate::core::history::{Record, State};
+use crate::core::interface::{Call, Effect, Message};
+use crate::core::outbox::Outbox;
+use crate::core::request::{Action, Request, Target};
+
+impl Fencer {
+    /// Stores a record and sends it to all members.
+    pub(super) fn publish(&mut self, record: Record, out: &mut Outbox<'_>) {
+        out.send_to_all(self.context.cluster.others(), &Message::Records(vec![record.clone()]));
+        if self.store(&record, record.id.by == self.me(), out) {
+            self.fencing_ended(&record, out);
+        }
+    }
+
+    /// Takes a record from another member.
+    pub(super) fn receive_record(
+        &mut self,
+        from: NodeId,
+        mut record: Record,
+        out: &mut Outbox<'_>,
+    ) {
+        let id = record.id;
+        if id.by == self.me() && (self.fencings.contains_key(&id) || !record.has_ended()) {
+            return self.receive_own_record(from, record, out);
+        }
+        let Context { cluster, catalog, history, .. } = &self.context;
+        let known = history.get(id);
+        let was_open = known.is_some_and(|known| !known.has_ended());
+        let is_news = was_open || known.is_none();
+        // The target was confirmed off on another side of the cluster, and is running on this side.
+        if !was_open
+            && record.proves_off()
+            && cluster.is_running(&record.request.target)
+            && !cuts_storage(catalog, &record)
+        {
+            record.refuted = true;
+        }
+        let has_ended = self.store(&record, from == id.by, out);
+        if (record.refuted || record.lifted) && !was_open {
+            return;
+        }
+        let was_awaited = (is_news || record.proves_off()) && self.handovers.acknowledge(&record);
+        if has_ended || (was_awaited && record.has_ended()) {
+            self.fencing_ended(&record, out);
+        }
+    }
+
+    /// Takes another member's copy of a record that only this node can change.
+    fn receive_own_record(&mut self, from: NodeId, copy: Record, out: &mut Outbox<'_>) {
+        // An operator has asked that member for the same fencing. An earlier version only says that it is not held.
+        let is_claimed = copy.state == State::Pending
+            && self.fencings.get(&copy.id).is_some_and(|fencing| {
+                fencing.is_held() || (fencing.request().by_cluster && !copy.request.by_cluster)
+            });
+        match self.context.history.get(copy.id).cloned() {
+            Some(own) if is_claimed => self.claim_for_operator(own, out),
+            Some(own) if own.has_ended() != copy.has_ended() => {
+                out.send(from, Message::Records(vec![own]));
+            }
+            Some(_) => {}
+            None => {
+                self.fail(copy, "the node daemon that coordinated it was restarted".to_owned(), out)
+            }
+        }
+    }
+
+    /// Ends the records whose coordinator is lost. A controller that still wants the fencing asks again.
+    pub(super) fn fail_orphaned_records(&mut self, out: &mut Outbox<'_>) {
+        let Context { cluster, history, .. } = &self.context;
+        let orphaned = history.open().filter(|record| !cluster.is_present(record.id.by));
+        for record in orphaned.cloned().collect::<Vec<_>>() {
+            let why = format!("{} was lost, which coordinated it", record.origin);
+            self.fail(record, why, out);
+        }
+    }
+
+    /// Voids the proofs for the boots that have joined since the former view: those boots are running.
+    pub(super) fn void_proofs_of_returned(&mut self, former: &View, out: &mut Outbox<'_>) {
+        let Context { cluster, catalog, history, .. } = &mut self.context;
+        let members = &cluster.view().members;
+        for member in members.values().filter(|member| !former.has_boot(member.id, member.boot)) {
+            // A device that cuts off storage leaves its target running, so its confirmation was true.
+            history.lift(|record| {
+                let Target { node, boot, .. } = record.request.target;
+                (node, boot) == (Some(member.id), Some(member.boot))
+                    && cuts_storage(catalog, record)
+            });
+            let Some(proof) = history.refute(member.id, member.boot) else { continue };
+            // One member reports it for all.
+            if members.keys().find(|node| **node != member.id) == Some(&cluster.me()) {
+                out.push(Effect::Warn(format!(
+                    "{} was never off, though it was confirmed off ({proof}); what ran there may have run twice",
+                    member.name
+                )));
+            }
+        }
+    }
+
+    fn fail(&mut self, record: Record, why: String, out: &mut Outbox<'_>) {
+        let (state, ended) = (State::Failed(why), Some(self.context.now.wall));
+        self.publish(Record { state, ended, ..record }, out);
+    }
+
+    /// Stores a record. Returns `true` if the fencing has ended with it.
+    fn store(&mut self, record: &Record, is_first_hand: bool, out: &mut Outbox<'_>) -> bool {
+        if is_first_hand && record.has_ended() {
+            // A coordinator that has restarted does not withdraw its calls.
+            self.jobs.withdraw(&self.context, |call| call.fencing == record.id, out);
+        }
+        let has_ended = self.context.history.take(record.clone(), is_first_hand);
+        let Request { target, action, .. } = &record.request;
+        if record.is_fencing() && self.context.is_being_fenced(&target.name) {
+            self.stop_unfencing(&target.name, |_| true, out);
+        }
+        let is_open = self.context.history.get(record.id).is_some_and(|known| !known.has_ended());
+        if is_open && *action == Action::On && record.completes.is_none() {
+            self.lift_storage_fencings(&target.name, out);
+        }
+        has_ended
+    }
+
+    /// Voids the proofs that an unfencing undoes. If the node is lost again, it must be fenced again.
+    fn lift_storage_fencings(&mut self, name: &str, out: &mut Outbox<'_>) {
+        let Context { cluster, catalog, history, .. } = &mut self.context;
+        let lifted = history
+            .lift(|record| record.request.target.is_named(name) && cuts_storage(catalog, record));
+        if !lifted.is_empty() {
+            out.send_to_all(cluster.others(), &Message::Records(lifted));
+        }
+    }
+
+    /// Stops the selected unfencings of a node: they would bring back a node that counts as off.
+    fn stop_unfencing(
+        &mut self,
+        name: &str,
+        is_selected: impl Fn(&Record) -> bool,
+        out: &mut Outbox<'_>,
+    ) {
+        let context = &self.context;
+        let is_meant = |id| context.history.get(id).is_none_or(&is_selected);
+        for (id, fencing) in &mut self.fencings {
+            let Request { target, action, .. } = fencing.request();
+            if *action == Action::On && target.is_named(name) && is_meant(*id) {
+                fencing.cancel(Cancellation::TargetFenced);
+            }
+        }
+        let is_unfencing = |call: &Call| {
+            call.target.eq_ignore_ascii_case(name)
+                && context.is_unfencing(call)
+                && is_meant(call.fencing)
+        };
+        self.jobs.withdraw(context, is_unfencing, out);
+    }
+
+    /// Acts on the end of a fencing, whichever member coordinated it.
+    fn fencing_ended(&mut self, record: &Record, out: &mut Outbox<'_>) {
+        if record.completes.is_some() {
+            return;
+        }
+        out.push(Effect::Ended(record.clone()));
+        self.clients.answer(record, out);
+        if !record.proves_off() {
+            return;
+        }
+        let target = &record.request.target;
+        if target.node.is_some() && !self.context.cluster.is_member(target) {
+            self.stop_unfencing(&target.name, |unfencing| unfencing.completes.is_none(), out);
+        }
+        let is_needless = |fencing: &Fencing| {
+            fencing.request().action.ends_boot() && fencing.request().target.is_same(target)
+        };
+        self.cancel_where(is_needless, Cancellation::Proven(record.id));
+    }
+}

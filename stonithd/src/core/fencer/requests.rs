@@ -1,0 +1,262 @@
+//! The life of this node's fencings: accepts requests, starts fencings, advances them and records their end.
+
+use std::collections::BTreeSet;
+
+use model::{NodeId, Safeguard};
+
+use super::Fencer;
+use crate::core::context::Context;
+use crate::core::fencing::Fencing;
+use crate::core::history::{Record, State};
+use crate::core::interface::{Call, Effect, Message};
+use crate::core::limit;
+use crate::core::outbox::Outbox;
+use crate::core::request::{Action, ClientId, FencingId, Request, Target};
+
+impl Fencer {
+    /// Takes a request. An earlier proof or a fencing in progress may satisfy it.
+    pub(super) fn fence(
+        &mut self,
+        client: Option<ClientId>,
+        request: Request,
+        out: &mut Outbox<'_>,
+    ) {
+        if let Some(record) = satisfying_record(&self.context, &request) {
+            out.push(Effect::Ended(record.clone()));
+            if let Some(client) = client {
+                out.push(Effect::Answer { client, result: Ok(record.proof.clone()) });
+            }
+            return;
+        }
+        if let Some(client) = client {
+            self.clients.add(client, &request);
+        }
+        let is_same = |record: &&Record| {
+            record.completes.is_none()
+                && record.request.target.is_same(&request.target)
+                && record.request.action.ends_boot() == request.action.ends_boot()
+        };
+        let known = self.context.in_progress().find(is_same).cloned();
+        if let Some(known) = known {
+            if !request.by_cluster
+                && (known.request.by_cluster || matches!(known.state, State::Held(_)))
+            {
+                self.claim_for_operator(known, out);
+            }
+        } else if request.target.node == Some(self.me()) && request.action.ends_boot() {
+            self.handovers.add(request);
+        } else {
+            self.coordinate(request, out);
+        }
+    }
+
+    /// Starts a fencing with this node as its coordinator.
+    pub(super) fn coordinate(&mut self, request: Request, out: &mut Outbox<'_>) {
+        if let Some(why) = refuse_unfencing(&self.context, &request) {
+            let record = self.new_record(request, State::Failed(why));
+            return self.publish(record, out);
+        }
+        let hold = limit::hold_reason(&self.context, &request);
+        if let Some(why) = &hold {
+            out.push(Effect::Warn(format!("{} is not fenced: {why}", request.target.name)));
+        }
+        let record = self.new_record(request, hold.map_or(State::Pending, State::Held));
+        self.fencings.insert(record.id, Fencing::new(&self.context, &record));
+        self.publish(record, out);
+    }
+
+    /// Coordinates the fencing of the member that asks for it, and sends that member the record.
+    pub(super) fn take_over(&mut self, from: NodeId, request: Request, out: &mut Outbox<'_>) {
+        let target = request.target.clone();
+        if let Some(boot) = target.boot {
+            self.context.cluster.announce_boot(from, boot);
+        }
+        self.fence(None, request, out);
+        let covers = |record: &&Record| {
+            record.request.action.ends_boot()
+                && record.request.target.is_same(&target)
+                && (!record.has_ended() || record.proves_off())
+        };
+        if let Some(record) = self.context.history.all().find(covers) {
+            out.send(from, Message::Records(vec![record.clone()]));
+        }
+    }
+
+    /// Takes over the fencing of an agent that runs on this node and has lost its coordinator. The target then stays
+    /// without resources until the agent ends, and the agent's success spares it a second fencing.
+    pub(super) fn adopt_orphan(&mut self, out: &mut Outbox<'_>) -> bool {
+        let is_orphaned = |id: FencingId| match self.context.history.get(id) {
+            Some(record) => matches!(record.state, State::Failed(_)),
+            None => id.by == self.me(),
+        };
+        let orphan = self.jobs.find_orphan(is_orphaned);
+        let Some((orphan, request)) = orphan.filter(|_| Safeguard::HoldWhileFencing.is_enabled())
+        else {
+            return false;
+        };
+        let mut record = self.new_record(request, State::Pending);
+        record.devices.push(orphan.device.clone());
+        if let Some(original) = self.context.history.get(orphan.fencing) {
+            record.was_member = original.was_member;
+        }
+        let call = Call { fencing: record.id, ..orphan.clone() };
+        let deadline = self.jobs.adopt(&orphan, call.clone()).unwrap_or(self.context.now.monotonic);
+        self.fencings.insert(record.id, Fencing::adopt(&self.context, &record, call, deadline));
+        self.publish(record, out);
+        true
+    }
+
+    /// Records an operator's statement that a node is off.
+    pub(super) fn confirm(&mut self, target: Target, client: String, out: &mut Outbox<'_>) {
+        let proof = format!("an operator has confirmed with {client} that {} is off", target.name);
+        let request = Request {
+            target,
+            action: Action::Off,
+            client,
+            reason: "confirmed by an operator".to_owned(),
+            by_cluster: false,
+            delay_ms: None,
+            timeout_ms: self.timeout_ms(),
+            tolerance_ms: 0,
+        };
+        let record = self.new_record(request, State::Done);
+        self.publish(Record { proof, ..record }, out);
+    }
+
+    /// Turns the cluster's fencing into an operator's, on whichever member coordinates it.
+    pub(super) fn claim_for_operator(&mut self, record: Record, out: &mut Outbox<'_>) {
+        if let Some(fencing) = self.fencings.get_mut(&record.id) {
+            fencing.claim_for_operator(self.context.now.monotonic);
+        }
+        let request = Request { by_cluster: false, ..record.request.clone() };
+        self.publish(Record { state: State::Pending, request, ..record }, out);
+    }
+
+    /// Cancels the cluster's fencings that its new plan does not contain.
+    pub(super) fn keep_wanted(&self, wanted: &BTreeSet<NodeId>, out: &mut Outbox<'_>) {
+        for record in self.context.history.open() {
+            let Request { target, action, by_cluster, .. } = &record.request;
+            let is_wanted = target.node.is_none_or(|node| wanted.contains(&node));
+            if *by_cluster && action.ends_boot() && !is_wanted {
+                out.send(record.id.by, Message::Needless { fencing: record.id });
+            }
+        }
+    }
+
+    /// Forgets ended fencings, and releases the held ones that are within the limit now.
+    pub(super) fn forget(&mut self, target: Option<&str>, out: &mut Outbox<'_>) {
+        self.context.history.forget(target);
+        self.release_held(|context, request| limit::hold_reason(context, request).is_none(), out);
+    }
+
+    pub(super) fn release_held(
+        &mut self,
+        is_free: impl Fn(&Context, &Request) -> bool,
+        out: &mut Outbox<'_>,
+    ) {
+        let context = &self.context;
+        let mut released = Vec::new();
+        for (id, fencing) in &mut self.fencings {
+            if fencing.is_held() && is_free(context, fencing.request()) {
+                fencing.release(context.now.monotonic);
+                released.extend(context.history.get(*id).cloned());
+            }
+        }
+        for record in released {
+            // A target that was lost meanwhile is spared if it comes back in time, like any lost node.
+            let was_member = self.context.cluster.is_member(&record.request.target);
+            self.publish(Record { was_member, state: State::Pending, ..record }, out);
+        }
+    }
+
+    /// Advances every fencing. Returns `true` if a record has changed.
+    pub(super) fn advance_fencings(&mut self, out: &mut Outbox<'_>) -> bool {
+        let mut has_changed = false;
+        let ids: Vec<FencingId> = self.fencings.keys().copied().collect();
+        for id in ids {
+            has_changed |= self.advance_fencing(id, out).is_some();
+        }
+        has_changed
+    }
+
+    /// Advances one fencing. Returns `Some` if its record has changed.
+    fn advance_fencing(&mut self, id: FencingId, out: &mut Outbox<'_>) -> Option<()> {
+        let fencing = self.fencings.get_mut(&id)?;
+        let record = self.context.history.get(id)?;
+        let Some(ending) = fencing.advance(&self.context, out) else {
+            // The other members must know that a device acts, in case they are about to fence the same node.
+            let device = fencing.acting_device().filter(|_| record.devices.is_empty())?;
+            let record = Record { devices: vec![device.to_owned()], ..record.clone() };
+            self.publish(record, out);
+            return Some(());
+        };
+        let fencing = self.fencings.remove(&id)?;
+        let (record, power_on) = fencing.finish(&self.context, ending, record.clone());
+        let request = Request {
+            action: Action::On,
+            reason: "completes the reboot".to_owned(),
+            by_cluster: false,
+            ..record.request.clone()
+        };
+        self.publish(record, out);
+        if let Some(power_on) = power_on {
+            let record = Record { completes: Some(id), ..self.new_record(request, State::Pending) };
+            self.fencings.insert(record.id, power_on.start(&self.context, &record));
+            self.publish(record, out);
+        }
+        Some(())
+    }
+
+    fn new_record(&mut self, request: Request, state: State) -> Record {
+        let Context { now, cluster, .. } = &self.context;
+        self.last_number += 1;
+        let mut record = Record {
+            id: FencingId { by: cluster.me(), number: self.last_number },
+            origin: cluster.name_of(cluster.me()),
+            delegate: None,
+            devices: Vec::new(),
+            proof: String::new(),
+            was_member: cluster.is_member(&request.target),
+            began: now.wall,
+            ended: None,
+            refuted: false,
+            lifted: false,
+            completes: None,
+            disproved: Vec::new(),
+            parameters: std::collections::BTreeMap::new(),
+            state,
+            request,
+        };
+        record.ended = record.has_ended().then_some(now.wall);
+        record
+    }
+}
+
+/// Returns the finished fencing that makes a request unnecessary.
+fn satisfying_record<'a>(context: &'a Context, request: &Request) -> Option<&'a Record> {
+    if request.by_cluster && request.action.ends_boot() {
+        return context.history.proof_of(&request.target);
+    }
+    context.history.all().find(|record| {
+        request.tolerance_ms > 0
+            && record.state == State::Done
+            && !record.refuted
+            && !record.lifted
+            && record.request.action == request.action
+            && record.request.target.name == request.target.name
+            && record.ended.is_some_and(|at| at + request.tolerance_ms >= context.now.wall)
+    })
+}
+
+/// Returns the reason why a node must not be switched on now, if the request asks for that.
+fn refuse_unfencing(context: &Context, request: &Request) -> Option<String> {
+    let (target, name) = (&request.target, &request.target.name);
+    if request.action.ends_boot() {
+        return None;
+    }
+    if context.is_being_fenced(name) {
+        return Some(format!("{name} is being fenced"));
+    }
+    let is_off = !context.cluster.is_member(target) && context.history.proof_of(target).is_some();
+    (request.by_cluster && is_off).then(|| format!("{name} was fenced"))
+}

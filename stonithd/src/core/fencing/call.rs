@@ -1,0 +1,139 @@
+//! One call to a member to use a device, from the request to its result.
+
+use model::{Monotonic, NodeId};
+
+use crate::core::context::Context;
+use crate::core::interface::{Call, Message};
+use crate::core::outbox::Outbox;
+
+/// The time that messages may take, on top of the device's own time.
+const DELIVERY_MS: u64 = 5_000;
+
+/// A call whose result the coordinator has not processed yet. Every state has a deadline.
+#[derive(Clone, Debug)]
+pub(super) struct OpenCall {
+    member: NodeId,
+    call: Call,
+    state: CallState,
+    deadline: Monotonic,
+    is_withdrawn: bool,
+    result: Option<Result<String, String>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum CallState {
+    /// The device waits for its delay, or for other fencings. Each of them may take `turn_ms`.
+    Queued {
+        since: Monotonic,
+        turn_ms: u64,
+        repeat_at: Monotonic,
+    },
+    Running,
+}
+
+/// The end of a call.
+pub(super) struct CallEnd {
+    pub(super) member: NodeId,
+    pub(super) result: Result<String, String>,
+    /// `false` if the member has confirmed that no agent was started.
+    pub(super) may_have_run: bool,
+    pub(super) was_withdrawn: bool,
+    /// The time by which the device had to finish.
+    pub(super) deadline: Monotonic,
+}
+
+impl OpenCall {
+    /// Returns a call whose agent is running and must end by `deadline`.
+    pub(super) fn running(member: NodeId, call: Call, deadline: Monotonic) -> Self {
+        let (state, deadline) = (CallState::Running, deadline + DELIVERY_MS);
+        Self { member, call, state, deadline, is_withdrawn: false, result: None }
+    }
+
+    /// Returns a call whose member will report when the agent starts.
+    pub(super) fn queued(member: NodeId, call: Call, since: Monotonic, turn_ms: u64) -> Self {
+        let state = CallState::Queued { since, turn_ms, repeat_at: since + DELIVERY_MS };
+        Self { state, ..Self::running(member, call, since + turn_ms) }
+    }
+
+    pub(super) fn is(&self, member: NodeId, step: u64) -> bool {
+        (self.member, self.call.step) == (member, step)
+    }
+
+    pub(super) fn member(&self) -> NodeId {
+        self.member
+    }
+
+    /// Returns the device if its agent has started.
+    pub(super) fn running_device(&self) -> Option<&str> {
+        matches!(self.state, CallState::Running).then_some(&self.call.device)
+    }
+
+    /// Sends the call, or its withdrawal. The member ignores repetitions.
+    pub(super) fn send(&self, out: &mut Outbox<'_>) {
+        let Call { fencing, step, .. } = self.call;
+        let message = match self.is_withdrawn {
+            true => Message::Withdraw { fencing, step },
+            false => Message::Run(self.call.clone()),
+        };
+        out.send(self.member, message);
+    }
+
+    /// Asks the member to start no further attempt. An agent that is switching the target off keeps its time.
+    pub(super) fn withdraw(&mut self, now: Monotonic, out: &mut Outbox<'_>) {
+        if self.is_withdrawn || self.result.is_some() {
+            return;
+        }
+        self.is_withdrawn = true;
+        if self.running_device().is_none() || !self.call.action.ends_boot() {
+            self.deadline = now + DELIVERY_MS;
+        }
+        self.send(out);
+    }
+
+    pub(super) fn began(&mut self, now: Monotonic, timeout_ms: u64) {
+        self.state = CallState::Running;
+        if !self.is_withdrawn || self.call.action.ends_boot() {
+            self.deadline = now + timeout_ms + DELIVERY_MS;
+        }
+    }
+
+    pub(super) fn ran(&mut self, result: Result<String, String>) {
+        self.result = Some(result);
+    }
+
+    /// Returns the end of the call if the result has arrived, the member is lost, or the deadline has passed.
+    pub(super) fn poll(&mut self, context: &Context, out: &mut Outbox<'_>) -> Option<CallEnd> {
+        let now = context.now.monotonic;
+        let was_withdrawn = self.is_withdrawn;
+        let may_have_run =
+            self.running_device().is_some() || self.result.as_ref().is_none_or(Result::is_ok);
+        let result = if let Some(result) = self.result.take() {
+            result
+        } else if !context.cluster.is_present(self.member) {
+            Err("it was lost meanwhile".to_owned())
+        } else if self.deadline <= now {
+            self.withdraw(now, out);
+            Err("it gave no answer".to_owned())
+        } else {
+            self.repeat_while_queued(context, out);
+            return None;
+        };
+        let Self { member, deadline, .. } = *self;
+        Some(CallEnd { member, result, may_have_run, was_withdrawn, deadline })
+    }
+
+    /// Repeats a queued call, and extends its deadline by one turn for each fencing that may be ahead of it.
+    fn repeat_while_queued(&mut self, context: &Context, out: &mut Outbox<'_>) {
+        let now = context.now.monotonic;
+        let CallState::Queued { since, turn_ms, repeat_at } = &mut self.state else { return };
+        if self.is_withdrawn {
+            return;
+        }
+        let turns = u64::try_from(context.in_progress().count()).unwrap_or(u64::MAX);
+        self.deadline = self.deadline.max(*since + turn_ms.saturating_mul(turns) + DELIVERY_MS);
+        if *repeat_at <= now {
+            *repeat_at = now + DELIVERY_MS;
+            self.send(out);
+        }
+    }
+}

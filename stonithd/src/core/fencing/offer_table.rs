@@ -1,0 +1,106 @@
+//! The responses of all members to the question which devices they can use on the target.
+
+use std::collections::BTreeMap;
+
+use model::{Monotonic, NodeId};
+
+use crate::core::context::Context;
+use crate::core::interface::Message;
+use crate::core::offers::{Offer, Offers};
+use crate::core::outbox::Outbox;
+use crate::core::request::{FencingId, Request};
+
+/// A member that sends no response within this time is not waited for.
+const RESPONSE_TIMEOUT_MS: u64 = 500;
+
+/// The latest response of each member that was asked.
+#[derive(Clone, Debug)]
+pub(super) struct OfferTable {
+    responses: BTreeMap<NodeId, Option<Offers>>,
+    since: Monotonic,
+}
+
+impl OfferTable {
+    pub(super) fn new(since: Monotonic) -> Self {
+        Self { responses: BTreeMap::new(), since }
+    }
+
+    /// Returns the time at which the members were first asked.
+    pub(super) fn since(&self) -> Monotonic {
+        self.since
+    }
+
+    /// Asks the members that were not asked yet, and drops the responses of members that are gone.
+    pub(super) fn ask_members(
+        &mut self,
+        context: &Context,
+        (id, request): (FencingId, &Request),
+        out: &mut Outbox<'_>,
+    ) {
+        let cluster = &context.cluster;
+        self.responses.retain(|node, _| cluster.is_present(*node));
+        for node in cluster.others().chain([cluster.me()]) {
+            self.responses.entry(node).or_insert_with(|| {
+                out.send(node, question(id, request));
+                None
+            });
+        }
+    }
+
+    /// Asks a member again whose connection is new, unless its response is complete.
+    pub(super) fn ask_again(
+        &self,
+        node: NodeId,
+        (id, request): (FencingId, &Request),
+        out: &mut Outbox<'_>,
+    ) {
+        let is_open = |response: &Option<Offers>| response.as_ref().is_none_or(|o| o.unknown > 0);
+        if self.responses.get(&node).is_some_and(is_open) {
+            out.send(node, question(id, request));
+        }
+    }
+
+    pub(super) fn insert(&mut self, from: NodeId, offers: Offers) {
+        if let Some(response) = self.responses.get_mut(&from) {
+            *response = Some(offers);
+        }
+    }
+
+    /// Returns `true` if every member has responded completely or has had its time.
+    pub(super) fn is_complete(&self, now: Monotonic, request: &Request) -> bool {
+        let waited = now.since(self.since);
+        self.responses.values().all(|response| match response {
+            None => waited >= RESPONSE_TIMEOUT_MS,
+            Some(offers) => offers.unknown == 0 || waited >= request.timeout_ms,
+        })
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = (NodeId, &Offer)> {
+        self.answered().flat_map(|(node, offers)| offers.devices.iter().map(move |one| (node, one)))
+    }
+
+    /// Returns `true` if any member's offer of this device passes the test.
+    pub(super) fn any(&self, device: &str, test: impl Fn(&Offer) -> bool) -> bool {
+        self.all().any(|(_, offer)| offer.device == device && test(offer))
+    }
+
+    /// Returns the errors of agents that could not check the target: for one device, or for all.
+    pub(super) fn failures(&self, context: &Context, only: Option<&str>) -> Vec<String> {
+        let all = self.answered().flat_map(|(node, offers)| {
+            offers.failures.iter().map(move |(device, why)| (node, device, why))
+        });
+        all.filter(|(_, device, _)| only.is_none_or(|only| only == *device))
+            .map(|(node, device, why)| {
+                format!("{device} on {}: {why}", context.cluster.name_of(node))
+            })
+            .collect()
+    }
+
+    fn answered(&self) -> impl Iterator<Item = (NodeId, &Offers)> {
+        self.responses.iter().filter_map(|(node, offers)| Some((*node, offers.as_ref()?)))
+    }
+}
+
+fn question(fencing: FencingId, request: &Request) -> Message {
+    Message::Ask { fencing, target: request.target.name.clone(), action: request.action }
+}

@@ -1,0 +1,216 @@
+//! Selects the devices that act next.
+
+use std::collections::BTreeSet;
+
+use super::offer_table::OfferTable;
+use crate::core::context::Context;
+use crate::core::device;
+use crate::core::history::{Record, State};
+use crate::core::request::{Action, Request};
+
+/// A lost member has noticed its loss and stopped its unfencing agent after this time.
+const UNFENCING_STOP_MS: u64 = 500;
+
+/// A fencing waits no longer than this for the end of an unfencing.
+const UNFENCING_WAIT_MAX_MS: u64 = 10_000;
+
+/// The result of [`Selection::next`].
+pub(super) enum Choice {
+    /// These devices together fence the target.
+    Devices(Vec<String>),
+    /// Responses of members are outstanding, or an unfencing is being stopped.
+    Wait,
+    Exhausted,
+}
+
+/// The levels and devices that a fencing has tried, and the reasons why they failed.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Selection {
+    levels_tried: usize,
+    /// Used if the target has no levels.
+    devices_tried: BTreeSet<String>,
+    failures: Vec<String>,
+}
+
+impl Selection {
+    pub(super) fn note_failure(&mut self, why: String) {
+        self.failures.push(why);
+    }
+
+    /// Selects the next level, or the next device if the target has no levels.
+    pub(super) fn next(
+        &mut self,
+        context: &Context,
+        request: &Request,
+        offers: &OfferTable,
+    ) -> Choice {
+        let is_complete = offers.is_complete(context.now.monotonic, request);
+        if awaits_unfencing(context, request, offers) {
+            Choice::Wait
+        } else if request.action == Action::On && request.by_cluster {
+            self.unfencing_devices(offers, is_complete)
+        } else if let Some(levels) = context.catalog.levels_for(&request.target.name) {
+            self.next_level(context, request, offers, &levels, is_complete)
+        } else {
+            self.next_device(context, request, offers, is_complete)
+        }
+    }
+
+    /// Selects all devices that cut off storage: a node needs its access back from each of them.
+    fn unfencing_devices(&mut self, offers: &OfferTable, is_complete: bool) -> Choice {
+        if !is_complete {
+            return Choice::Wait;
+        }
+        let unfencing = offers.all().filter(|(_, offer)| offer.unfences);
+        let devices: BTreeSet<String> = unfencing.map(|(_, offer)| offer.device.clone()).collect();
+        if devices.is_empty() || std::mem::replace(&mut self.levels_tried, 1) > 0 {
+            return Choice::Exhausted;
+        }
+        Choice::Devices(devices.into_iter().collect())
+    }
+
+    fn next_level(
+        &mut self,
+        context: &Context,
+        request: &Request,
+        offers: &OfferTable,
+        levels: &[Vec<String>],
+        is_complete: bool,
+    ) -> Choice {
+        while let Some(devices) = levels.get(self.levels_tried) {
+            let distrust = devices.iter().find_map(|device| distrust(context, request, device));
+            let is_verified = devices.iter().all(|one| offers.any(one, |offer| offer.verified));
+            if distrust.is_none() && !is_verified && !is_complete {
+                return Choice::Wait;
+            }
+            self.levels_tried += 1;
+            let missing =
+                devices.iter().find(|device| !offers.any(device, |_| true)).map(|device| {
+                    let (level, target) = (self.levels_tried, &request.target.name);
+                    let why = format!(
+                        "level {level} needs {device}, which no member can use on {target}"
+                    );
+                    [vec![why], offers.failures(context, Some(device))].concat().join("; ")
+                });
+            match distrust.or(missing) {
+                Some(why) => self.failures.push(why),
+                None => return Choice::Devices(devices.clone()),
+            }
+        }
+        Choice::Exhausted
+    }
+
+    /// Selects by priority, but prefers a device whose monitor succeeds on some member.
+    fn next_device(
+        &mut self,
+        context: &Context,
+        request: &Request,
+        offers: &OfferTable,
+        is_complete: bool,
+    ) -> Choice {
+        let mut candidates = Vec::new();
+        for device in context.catalog.devices().iter().map(|device| &device.id) {
+            if self.devices_tried.contains(device) || !offers.any(device, |_| true) {
+                continue;
+            }
+            match distrust(context, request, device) {
+                Some(why) => {
+                    self.devices_tried.insert(device.clone());
+                    self.failures.push(why);
+                }
+                None => candidates.push(device),
+            }
+        }
+        let verified = candidates.iter().find(|device| offers.any(device, |offer| offer.verified));
+        match verified.or(candidates.first().filter(|_| is_complete)) {
+            Some(&device) => {
+                self.devices_tried.insert(device.clone());
+                Choice::Devices(vec![device.clone()])
+            }
+            None if is_complete => Choice::Exhausted,
+            None => Choice::Wait,
+        }
+    }
+
+    /// Returns all failures so far in one line.
+    pub(super) fn failures(&self) -> Option<String> {
+        (!self.failures.is_empty()).then(|| self.failures.join("; "))
+    }
+
+    /// Explains why no device is left.
+    pub(super) fn explain(
+        &self,
+        context: &Context,
+        request: &Request,
+        offers: &OfferTable,
+    ) -> String {
+        if let Some(failures) = self.failures() {
+            return failures;
+        }
+        let names: Vec<&str> = context.catalog.devices().iter().map(|one| &*one.id).collect();
+        if names.is_empty() {
+            return "there is no fence device that is enabled; make one with 'pcs stonith create', or enable one with 'pcs stonith enable'"
+                .to_owned();
+        }
+        let failures = offers.failures(context, None);
+        if !failures.is_empty() {
+            return failures.join("; ");
+        }
+        format!(
+            "no fence device is for {} (there are {}; see pcmk_host_list and pcmk_host_map)",
+            request.target.name,
+            names.join(", ")
+        )
+    }
+}
+
+/// Returns `true` while an agent may still be switching the target on. It would undo the fencing.
+fn awaits_unfencing(context: &Context, request: &Request, offers: &OfferTable) -> bool {
+    let may_act = |record: &Record| match record.state {
+        State::Pending => context.cluster.is_present(record.id.by),
+        State::Failed(_) => {
+            record.ended.is_some_and(|at| at + UNFENCING_STOP_MS > context.now.wall)
+        }
+        State::Held(_) | State::Done => false,
+    };
+    let is_unfencing = |record: &&Record| {
+        record.request.action == Action::On && record.request.target.is_named(&request.target.name)
+    };
+    request.action.ends_boot()
+        && context.now.monotonic.since(offers.since()) < UNFENCING_WAIT_MAX_MS
+        && context.history.all().filter(is_unfencing).any(may_act)
+}
+
+/// Returns the reason not to use a device whose last success on this target was false. Each further use could
+/// switch off another host. An operator may still try it on a member, which shows whether it is right now.
+fn distrust(context: &Context, request: &Request, device: &str) -> Option<String> {
+    let Request { target, by_cluster, action, .. } = request;
+    let Context { cluster, catalog, history, .. } = context;
+    if !action.ends_boot() || (!by_cluster && cluster.is_member(target)) || catalog.unfences(device)
+    {
+        return None;
+    }
+    let digest = catalog.device(device).map(device::digest);
+    let verdict = |record: &Record| {
+        let was_disproved = record.disproved.iter().any(|one| one == device);
+        let has_acted =
+            record.request.action.ends_boot() && record.devices.iter().any(|one| one == device);
+        let is_unchanged = match record.parameters.get(device) {
+            Some(then) => digest.as_ref() == Some(then),
+            // An earlier version does not record the parameters.
+            None => catalog.changed_at(device).is_none_or(|changed| record.ended > Some(changed)),
+        };
+        ((was_disproved || has_acted)
+            && is_unchanged
+            && record.request.target.is_named(&target.name))
+        .then_some((record.ended?, was_disproved || record.refuted))
+    };
+    let (_, was_wrong) = history.all().filter_map(verdict).max()?;
+    let name = &target.name;
+    was_wrong.then(|| {
+        format!(
+            "{device} is not used, because {name} went on answering when it had reported success; change it \
+             with 'pcs stonith update', or, if it is right, run 'pcs stonith history cleanup {name}'"
+        )
+    })
+}

@@ -1,0 +1,131 @@
+//! The uses of devices that belong together: one fencing level, or the `on` steps after it.
+
+use std::collections::BTreeSet;
+
+use model::{Monotonic, NodeId};
+
+use super::offer_table::OfferTable;
+use crate::core::offers::Offer;
+use crate::core::request::{Action, Request};
+
+/// One use of a device.
+#[derive(Clone, Debug)]
+pub(super) struct Step {
+    pub(super) device: String,
+    pub(super) action: Action,
+    pub(super) effect: StepEffect,
+}
+
+/// The effect of a successful step on the target.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum StepEffect {
+    /// The target loses its power. Nothing more is to be done with this device.
+    CutsPower,
+    /// The target loses its power, and the device must be switched on again to complete the reboot.
+    InterruptsPower,
+    /// The target loses its storage or network, and keeps running.
+    CutsStorage,
+    /// The target gets its power or its storage back.
+    Restores,
+}
+
+impl StepEffect {
+    /// Returns `true` if the target must go silent after such a step.
+    pub(super) fn silences(self) -> bool {
+        matches!(self, Self::CutsPower | Self::InterruptsPower)
+    }
+}
+
+/// Steps that run one after another, each on the first member that succeeds with it.
+#[derive(Clone, Debug)]
+pub(super) struct Sequence {
+    steps: Vec<Step>,
+    /// The number of steps that are over.
+    position: usize,
+    /// The members that have failed at the current step.
+    failed_members: BTreeSet<NodeId>,
+    /// The time by which the last device that cut the power had to finish.
+    power_cut_by: Monotonic,
+}
+
+impl Sequence {
+    pub(super) fn new(steps: Vec<Step>) -> Self {
+        Self { steps, position: 0, failed_members: BTreeSet::new(), power_cut_by: Monotonic(0) }
+    }
+
+    /// Returns the steps of a level. A reboot with several devices first switches all of them off, because a node
+    /// with several power supplies is off only when all of them are.
+    pub(super) fn for_level(devices: Vec<String>, action: Action, offers: &OfferTable) -> Self {
+        let is_split = action == Action::Reboot && devices.len() > 1;
+        let step = |device: String| {
+            let effect = if action == Action::On {
+                StepEffect::Restores
+            } else if offers.any(&device, |offer| offer.unfences) {
+                StepEffect::CutsStorage
+            } else if is_split && !offers.any(&device, |offer| offer.stays_off) {
+                StepEffect::InterruptsPower
+            } else {
+                StepEffect::CutsPower
+            };
+            Step { device, action: if is_split { Action::Off } else { action }, effect }
+        };
+        Self::new(devices.into_iter().map(step).collect())
+    }
+
+    /// Returns the steps that switch the devices on again that this sequence has switched off for a reboot.
+    pub(super) fn power_on(&self) -> Self {
+        let interrupted = self.done().filter(|step| step.effect == StepEffect::InterruptsPower);
+        let on = |step: &Step| Step {
+            device: step.device.clone(),
+            action: Action::On,
+            effect: StepEffect::Restores,
+        };
+        Self::new(interrupted.map(on).collect())
+    }
+
+    pub(super) fn current(&self) -> Option<&Step> {
+        self.steps.get(self.position)
+    }
+
+    pub(super) fn done(&self) -> impl Iterator<Item = &Step> {
+        self.steps.iter().take(self.position)
+    }
+
+    pub(super) fn power_cut_by(&self) -> Monotonic {
+        self.power_cut_by
+    }
+
+    /// Moves on to the next step. `deadline` is the time by which the device of this step had to finish.
+    pub(super) fn finish_step(&mut self, deadline: Monotonic) {
+        if self.current().is_some_and(|step| step.effect.silences()) {
+            self.power_cut_by = deadline;
+        }
+        self.position += 1;
+        self.failed_members.clear();
+    }
+
+    pub(super) fn note_failure(&mut self, member: NodeId) {
+        self.failed_members.insert(member);
+    }
+
+    /// Returns the best member for the current step among those that have not failed at it.
+    pub(super) fn next_member<'a>(
+        &self,
+        me: NodeId,
+        request: &Request,
+        offers: &'a OfferTable,
+    ) -> Option<(NodeId, &'a Offer)> {
+        let (step, target) = (self.current()?, request.target.node);
+        let needs_target = |offer: &Offer| step.action == Action::On && offer.on_target;
+        let candidates = offers.all().filter(|(node, offer)| {
+            offer.device == step.device
+                && !self.failed_members.contains(node)
+                && (!needs_target(offer) || Some(*node) == target)
+        });
+        // The target itself is the last choice, because it could not report the result.
+        candidates.min_by_key(|(node, offer)| {
+            let is_target = Some(*node) == target && !needs_target(offer);
+            (is_target, !offer.verified, *node != me, *node)
+        })
+    }
+}

@@ -1,0 +1,451 @@
+//! The fence agents that wait or run on this node.
+//!
+//! Every use of a device takes the same path, so each obeys the device's delay, `pcmk_action_limit`, timeout and
+//! retries. A job starts only when the metadata of its agent is known, because the metadata names the parameter
+//! that takes the target.
+
+use std::collections::VecDeque;
+
+use model::{Incarnation, Monotonic};
+
+use super::context::Context;
+use super::device;
+use super::interface::{AgentCall, Call, CallOrigin, Effect, Message};
+use super::outbox::Outbox;
+use super::request::{FencingId, Request};
+
+/// The default timeout of `list` and `status`.
+const CHECK_TIMEOUT_MS: u64 = 60_000;
+
+/// The number of results that are kept for coordinators that repeat their call.
+const RESULTS_MAX: usize = 64;
+
+/// An agent action that only asks the device.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Check {
+    List,
+    Status { target: String },
+}
+
+/// The outcome of a [`Check`].
+#[derive(Clone, Debug)]
+pub(super) struct CheckResult {
+    pub(super) device: String,
+    pub(super) check: Check,
+    pub(super) output: Result<String, String>,
+}
+
+/// The queue of agent runs.
+#[derive(Clone, Debug)]
+pub(super) struct Jobs {
+    queue: Vec<Job>,
+    call_results: VecDeque<(FencingId, u64, Result<String, String>)>,
+    check_results: Vec<CheckResult>,
+    last_run: u64,
+    random: u64,
+}
+
+#[derive(Clone, Debug)]
+struct Job {
+    device: String,
+    work: Work,
+    state: JobState,
+    /// No attempt starts after this time. The first attempt sets it.
+    deadline: Option<Monotonic>,
+    attempts: u32,
+}
+
+#[allow(clippy::large_enum_variant, reason = "the queue has a few entries")]
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Work {
+    /// Acts on a target. `adopted` is the call of the fencing that took over from a lost coordinator.
+    Call {
+        origin: CallOrigin,
+        adopted: Option<Call>,
+    },
+    Check(Check),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum JobState {
+    Queued { not_before: Monotonic },
+    Running { run: u64, on_failure: OnFailure },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum OnFailure {
+    Retry,
+    /// The call was withdrawn.
+    Report,
+    /// The check was stopped to free the device for a call.
+    Requeue,
+}
+
+impl Job {
+    fn new(device: &str, work: Work, state: JobState) -> Self {
+        Self { device: device.to_owned(), work, state, deadline: None, attempts: 0 }
+    }
+
+    /// Returns the calls that wait for this job.
+    fn calls(&self) -> impl Iterator<Item = &Call> {
+        let (first, adopted) = match &self.work {
+            Work::Call { origin, adopted } => (Some(&origin.call), adopted.as_ref()),
+            Work::Check(_) => (None, None),
+        };
+        first.into_iter().chain(adopted)
+    }
+
+    /// Returns the agent action and its target.
+    fn action(&self) -> (&str, Option<&str>) {
+        match &self.work {
+            Work::Call { origin: CallOrigin { call, .. }, .. } => {
+                (call.action.as_str(), Some(&call.target))
+            }
+            Work::Check(Check::List) => ("list", None),
+            Work::Check(Check::Status { target }) => ("status", Some(target)),
+        }
+    }
+
+    fn is_running(&self) -> bool {
+        matches!(self.state, JobState::Running { .. })
+    }
+}
+
+impl Jobs {
+    /// Creates an empty queue. `seed` is a random number.
+    pub(super) fn new(incarnation: Incarnation, seed: u64) -> Self {
+        Self {
+            queue: Vec::new(),
+            call_results: VecDeque::new(),
+            check_results: Vec::new(),
+            // The numbers must differ from those of inherited runs.
+            last_run: incarnation.0 << 20,
+            random: seed | 1,
+        }
+    }
+
+    /// Queues a check, unless the same check is queued or running.
+    pub(super) fn check(&mut self, device: &str, check: Check) {
+        let work = Work::Check(check);
+        if !self.queue.iter().any(|job| job.device == device && job.work == work) {
+            self.queue.push(Job::new(device, work, JobState::Queued { not_before: Monotonic(0) }));
+        }
+    }
+
+    pub(super) fn has_check_results(&self) -> bool {
+        !self.check_results.is_empty()
+    }
+
+    /// Takes the results of the checks that have ended.
+    pub(super) fn take_check_results(&mut self) -> Vec<CheckResult> {
+        std::mem::take(&mut self.check_results)
+    }
+
+    /// Queues a coordinator's call. A repeated call gets the current state or the result again.
+    pub(super) fn accept(&mut self, context: &Context, call: Call, out: &mut Outbox<'_>) {
+        let (fencing, step) = (call.fencing, call.step);
+        if let Some(job) = self.job_of(fencing, step) {
+            if let Some(deadline) = job.deadline {
+                send_began(context, &call, deadline, out);
+            }
+            return;
+        }
+        if self.repeat_result(fencing, step, out) {
+            return;
+        }
+        if context.is_unfencing(&call) && context.is_being_fenced(&call.target) {
+            return self.report(
+                fencing,
+                step,
+                Err(format!("{} is being fenced", call.target)),
+                out,
+            );
+        }
+        let delay_ms = self.delay_ms(context, &call);
+        if delay_ms > 0 {
+            let (device, target, seconds) = (&call.device, &call.target, delay_ms.div_ceil(1000));
+            tracing::info!("{device} waits {seconds} s before it fences {target}");
+        }
+        let request = context.history.get(fencing).map(|record| record.request.clone());
+        let state = JobState::Queued { not_before: context.now.monotonic + delay_ms };
+        let device = call.device.clone();
+        let work = Work::Call { origin: CallOrigin { call, request }, adopted: None };
+        self.queue.push(Job::new(&device, work, state));
+    }
+
+    /// Takes over an agent that an earlier incarnation of the node daemon started. An unfencing is stopped, because
+    /// the target may be fenced by now.
+    pub(super) fn inherit(
+        &mut self,
+        context: &Context,
+        run: u64,
+        origin: CallOrigin,
+        out: &mut Outbox<'_>,
+    ) {
+        if origin.request.as_ref().is_none_or(|request| !request.action.ends_boot())
+            && !origin.call.action.ends_boot()
+        {
+            out.push(Effect::Stop { run });
+        }
+        let deadline = Some(context.now.monotonic + origin.call.timeout_ms);
+        let state = JobState::Running { run, on_failure: OnFailure::Report };
+        let device = origin.call.device.clone();
+        let job = Job::new(&device, Work::Call { origin, adopted: None }, state);
+        self.queue.push(Job { deadline, attempts: 1, ..job });
+    }
+
+    /// Withdraws one call. The coordinator always gets a result, also if the call itself was lost.
+    pub(super) fn withdraw_call(
+        &mut self,
+        context: &Context,
+        fencing: FencingId,
+        step: u64,
+        out: &mut Outbox<'_>,
+    ) {
+        if let Some(job) = self.job_of(fencing, step) {
+            if let Some(deadline) = job.deadline.filter(|_| job.is_running())
+                && let Some(call) = job.calls().find(|call| call.fencing == fencing)
+            {
+                send_began(context, call, deadline, out);
+            }
+            self.withdraw(context, |call| (call.fencing, call.step) == (fencing, step), out);
+        } else if !self.repeat_result(fencing, step, out) {
+            self.report(fencing, step, Err(WITHDRAWN.to_owned()), out);
+        }
+    }
+
+    /// Withdraws the selected calls. A running unfencing is stopped. Any other running agent finishes its current
+    /// attempt, because half of a reboot would leave the target without power.
+    pub(super) fn withdraw(
+        &mut self,
+        context: &Context,
+        is_selected: impl Fn(&Call) -> bool,
+        out: &mut Outbox<'_>,
+    ) {
+        let mut dropped = Vec::new();
+        self.queue.retain_mut(|job| {
+            let Some(call) = job.calls().find(|call| is_selected(call)).cloned() else {
+                return true;
+            };
+            let JobState::Running { run, on_failure } = &mut job.state else {
+                dropped.push(call);
+                return false;
+            };
+            if std::mem::replace(on_failure, OnFailure::Report) == OnFailure::Retry
+                && context.is_unfencing(&call)
+            {
+                out.push(Effect::Stop { run: *run });
+            }
+            true
+        });
+        // A lost coordinator does not know that its call was dropped, and may repeat it.
+        for call in dropped.iter().filter(|call| context.cluster.is_present(call.fencing.by)) {
+            self.report(call.fencing, call.step, Err(WITHDRAWN.to_owned()), out);
+        }
+    }
+
+    /// Returns a running call that switches a node off and whose fencing has no coordinator any more.
+    pub(super) fn find_orphan(
+        &self,
+        is_orphaned: impl Fn(FencingId) -> bool,
+    ) -> Option<(Call, Request)> {
+        self.queue.iter().filter(|job| job.is_running()).find_map(|job| {
+            let Work::Call { origin: CallOrigin { call, request }, adopted: None } = &job.work
+            else {
+                return None;
+            };
+            let request = request.as_ref().filter(|_| call.action.ends_boot())?;
+            is_orphaned(call.fencing).then(|| (call.clone(), request.clone()))
+        })
+    }
+
+    /// Reports the result of `orphan` for the call `heir` as well. Returns the deadline of the agent.
+    pub(super) fn adopt(&mut self, orphan: &Call, heir: Call) -> Option<Monotonic> {
+        let job = self.queue.iter_mut().find(|job| job.calls().any(|call| call == orphan))?;
+        if let Work::Call { adopted, .. } = &mut job.work {
+            *adopted = Some(heir);
+        }
+        job.deadline
+    }
+
+    /// Starts the jobs that are due. Calls go before checks.
+    pub(super) fn start_due(&mut self, context: &Context, out: &mut Outbox<'_>) {
+        // The sort is stable. A call that has begun keeps its place, because its timeout is running.
+        self.queue.sort_by_key(|job| (matches!(job.work, Work::Check(_)), job.deadline.is_none()));
+        let mut index = 0;
+        while index < self.queue.len() {
+            match self.try_start(context, index, out) {
+                Ok(()) => index += 1,
+                Err(why) => {
+                    let job = self.queue.remove(index);
+                    self.finish(job, Err(why), out);
+                }
+            }
+        }
+    }
+
+    /// Starts a job if it is due and its device is free. Fails if the job can never start.
+    fn try_start(
+        &mut self,
+        context: &Context,
+        index: usize,
+        out: &mut Outbox<'_>,
+    ) -> Result<(), String> {
+        let now = context.now.monotonic;
+        let is_due =
+            |job: &&Job| matches!(job.state, JobState::Queued { not_before } if not_before <= now);
+        let Some(job) = self.queue.get(index).filter(is_due) else { return Ok(()) };
+        let missing = || format!("there is no device {}", job.device);
+        let device = context.local_device(&job.device).ok_or_else(missing)?;
+        let Some(traits) = context.catalog.traits(&device.agent) else { return Ok(()) };
+        let traits = traits.map_err(Clone::clone)?;
+        let (action, target) = job.action();
+        let parameters = device::agent_parameters(&device, traits, action, target)?;
+        let (origin, default_ms) = match &job.work {
+            Work::Call { origin, .. } => (Some(origin.clone()), origin.call.timeout_ms),
+            Work::Check(_) => (None, CHECK_TIMEOUT_MS),
+        };
+        // Between its attempts a job keeps its slot.
+        let uses_device = |(at, other): &(usize, &Job)| {
+            *at != index && other.device == device.id && other.deadline.is_some()
+        };
+        let users = self.queue.iter().enumerate().filter(uses_device).count();
+        if job.deadline.is_none() && device::action_limit(&device).is_some_and(|max| users >= max) {
+            if origin.is_some() {
+                self.preempt_checks(&device.id, out);
+            }
+            return Ok(());
+        }
+        let timeout_ms = device::timeout_ms(&device, traits, action, default_ms);
+        let deadline = job.deadline.unwrap_or(now + timeout_ms);
+        if let Some(origin) = origin.as_ref().filter(|_| job.deadline.is_none()) {
+            send_began(context, &origin.call, deadline, out);
+        }
+        let call = AgentCall {
+            device: device.id.clone(),
+            agent: device.agent.clone(),
+            action: action.to_owned(),
+            parameters,
+            timeout_ms: deadline.since(now).max(1),
+            origin,
+        };
+        self.last_run += 1;
+        out.push(Effect::Run { run: self.last_run, call });
+        if let Some(job) = self.queue.get_mut(index) {
+            job.state = JobState::Running { run: self.last_run, on_failure: OnFailure::Retry };
+            job.deadline = Some(deadline);
+            job.attempts += 1;
+        }
+        Ok(())
+    }
+
+    /// Frees a device from its checks, so that a `list` that hangs does not delay a fencing.
+    fn preempt_checks(&mut self, device: &str, out: &mut Outbox<'_>) {
+        let is_check = |job: &&mut Job| job.device == device && matches!(job.work, Work::Check(_));
+        for job in self.queue.iter_mut().filter(is_check) {
+            match &mut job.state {
+                JobState::Queued { .. } => (job.deadline, job.attempts) = (None, 0),
+                JobState::Running { on_failure: OnFailure::Requeue, .. } => {}
+                JobState::Running { run, on_failure } => {
+                    *on_failure = OnFailure::Requeue;
+                    out.push(Effect::Stop { run: *run });
+                }
+            }
+        }
+    }
+
+    /// Takes the result of an agent, and retries or finishes its job.
+    pub(super) fn agent_ended(
+        &mut self,
+        context: &Context,
+        ended: u64,
+        result: Result<String, String>,
+        out: &mut Outbox<'_>,
+    ) {
+        let found = self.queue.iter().enumerate().find_map(|(index, job)| match job.state {
+            JobState::Running { run, on_failure } if run == ended => Some((index, on_failure)),
+            JobState::Running { .. } | JobState::Queued { .. } => None,
+        });
+        let Some((index, on_failure)) = found else { return };
+        let job = self.queue.remove(index);
+        let not_before = context.now.monotonic + device::RETRY_PAUSE_MS;
+        let state = JobState::Queued { not_before };
+        match (result, on_failure) {
+            (Err(_), OnFailure::Requeue) => self.queue.push(Job::new(&job.device, job.work, state)),
+            (Err(why), OnFailure::Retry) if may_retry(context, &job, not_before) => {
+                tracing::warn!("'{}' of {} is tried again: {why}", job.action().0, job.device);
+                self.queue.push(Job { state, ..job });
+            }
+            (result, _) => self.finish(job, result, out),
+        }
+    }
+
+    fn finish(&mut self, job: Job, output: Result<String, String>, out: &mut Outbox<'_>) {
+        for call in job.calls() {
+            self.report(call.fencing, call.step, output.clone(), out);
+        }
+        if let Work::Check(check) = job.work {
+            self.check_results.push(CheckResult { device: job.device, check, output });
+        }
+    }
+
+    fn report(
+        &mut self,
+        fencing: FencingId,
+        step: u64,
+        result: Result<String, String>,
+        out: &mut Outbox<'_>,
+    ) {
+        self.call_results.push_back((fencing, step, result.clone()));
+        if self.call_results.len() > RESULTS_MAX {
+            self.call_results.pop_front();
+        }
+        out.send(fencing.by, Message::Ran { fencing, step, result });
+    }
+
+    /// Sends the result of a call again. Returns `false` if there is none.
+    fn repeat_result(&self, fencing: FencingId, step: u64, out: &mut Outbox<'_>) -> bool {
+        let known = self.call_results.iter().find(|known| (known.0, known.1) == (fencing, step));
+        let Some((.., result)) = known else { return false };
+        out.send(fencing.by, Message::Ran { fencing, step, result: result.clone() });
+        true
+    }
+
+    fn job_of(&self, fencing: FencingId, step: u64) -> Option<&Job> {
+        let is_it = |call: &Call| (call.fencing, call.step) == (fencing, step);
+        self.queue.iter().find(|job| job.calls().any(is_it))
+    }
+
+    /// Returns the delay of the request plus the delay of the device, with its random part.
+    fn delay_ms(&mut self, context: &Context, call: &Call) -> u64 {
+        let extra = call.delay_ms.filter(|_| call.action.ends_boot());
+        let Some((extra, device)) = extra.zip(context.local_device(&call.device)) else { return 0 };
+        let (least, most) = device::delay_ms(&device, &call.target);
+        self.random ^= self.random << 13;
+        self.random ^= self.random >> 7;
+        self.random ^= self.random << 17;
+        extra
+            .saturating_add(least)
+            .saturating_add((self.random >> 11) % (most - least).saturating_add(1))
+    }
+}
+
+const WITHDRAWN: &str = "the call was withdrawn";
+
+fn may_retry(context: &Context, job: &Job, at: Monotonic) -> bool {
+    let Some(device) = context.local_device(&job.device) else { return false };
+    let Some(Ok(traits)) = context.catalog.traits(&device.agent) else { return false };
+    // The agent may have failed after it had done its work.
+    let is_done = matches!(&job.work, Work::Call { origin: CallOrigin { call, request: Some(request) }, .. }
+        if call.action.ends_boot() && context.cluster.has_rebooted(&request.target));
+    job.attempts < device::attempts(&device, traits, job.action().0)
+        && job.deadline.is_some_and(|deadline| at < deadline)
+        && !is_done
+}
+
+/// Tells the coordinator that the device acts from now on, and for how long at most.
+fn send_began(context: &Context, call: &Call, deadline: Monotonic, out: &mut Outbox<'_>) {
+    let (fencing, step) = (call.fencing, call.step);
+    let timeout_ms = deadline.since(context.now.monotonic);
+    out.send(fencing.by, Message::Began { fencing, step, timeout_ms });
+}

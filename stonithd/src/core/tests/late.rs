@@ -1,0 +1,129 @@
+//! Tests of targets, coordinators and daemons that return or restart while an agent runs.
+
+use model::{BootId, NodeId};
+
+use crate::core::testing::{World, config, request, target};
+use crate::core::{Action, Event};
+
+const ANY: &[(&str, &str)] = &[("f", "pcmk_host_check=none")];
+
+fn members(world: &mut World, members: &[u32]) {
+    world.view(&members.iter().copied().map(NodeId).collect::<Vec<_>>());
+}
+
+/// Returns a cluster of four in which `n2` has been running an agent of four seconds on the lost `n4` for one second.
+fn acting() -> World {
+    let mut world = World::new(4, &config(ANY, ""));
+    world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
+    members(&mut world, &[1, 2, 3]);
+    world.takes_ms = 4_000;
+    world.fence(1, request(4, Action::Reboot, true));
+    world.run(1_000);
+    assert_eq!(world.used, ["f reboot n4 on n2"]);
+    world
+}
+
+#[test]
+fn a_new_boot_stays_a_target_until_it_is_known_whether_the_agent_hit_it() {
+    let mut world = acting();
+    world.boots.insert(NodeId(4), BootId(44));
+    members(&mut world, &[1, 2, 3, 4]);
+    // The members do not notice at once that the new boot is silent.
+    world.wrong.insert("f".to_owned());
+    world.run(3_500);
+    assert!(world.running.is_empty() && world.is_target(3, 4));
+    members(&mut world, &[1, 2, 3]);
+    assert!(!world.is_target(3, 4));
+    assert_eq!(world.ends(3), ["n4 off: f on n2 confirms 'reboot': Success"]);
+}
+
+#[test]
+fn a_target_that_is_heard_again_is_spared_before_each_attempt() {
+    for elapsed_ms in [0, 3_500] {
+        let mut world = acting();
+        world.answer = |_| Err("no route".to_owned());
+        world.run(elapsed_ms);
+        members(&mut world, &[1, 2, 3, 4]);
+        assert_eq!(world.is_target(3, 4), elapsed_ms == 0, "only while the agent runs");
+        world.run(60_000);
+        assert_eq!(world.used.len(), 1, "{:?}", world.used);
+        assert_eq!(world.ends(3), ["n4 stays: n4 is back, so no device is tried again"]);
+    }
+}
+
+#[test]
+fn a_target_that_is_spared_in_the_middle_of_a_level_gets_its_power_back() {
+    let devices = [("a", "pcmk_host_check=none"), ("b", "pcmk_host_check=none|pcmk_delay_base=9s")];
+    let level = "<fencing-topology><fencing-level id='l' target='n3' index='1' devices='a,b'/></fencing-topology>";
+    let mut world = World::new(3, &config(&devices, level));
+    members(&mut world, &[1, 2]);
+    world.fence(1, request(3, Action::Reboot, true));
+    world.run(1_000);
+    members(&mut world, &[1, 2, 3]);
+    world.run(60_000);
+    assert_eq!(world.used, ["a off n3 on n1", "a on n3 on n1"]);
+}
+
+#[test]
+fn a_confirmation_does_not_end_a_fencing_whose_agent_still_runs() {
+    let mut world = acting();
+    world.tell(NodeId(3), Event::Confirm { target: target(4), client: "pcs".to_owned() });
+    assert!(world.fencers[&NodeId(1)].is_off(&target(4)) && world.is_target(1, 4));
+    world.run(4_000);
+    assert!(!world.is_target(1, 4));
+}
+
+#[test]
+fn the_member_that_runs_the_agent_takes_over_from_a_lost_coordinator() {
+    let mut world = acting();
+    members(&mut world, &[2, 3]);
+    assert!(world.is_target(3, 4));
+    world.fence(3, request(4, Action::Reboot, true));
+    world.run(60_000);
+    assert_eq!(world.used.len(), 1, "{:?}", world.used);
+    assert!(world.fencers[&NodeId(3)].is_off(&target(4)));
+}
+
+#[test]
+fn a_restarted_daemon_waits_for_the_agent_that_it_has_inherited() {
+    for coordinator in [1, 2] {
+        let mut world = World::new(3, &config(ANY, ""));
+        world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
+        members(&mut world, &[1, 2]);
+        world.takes_ms = 4_000;
+        world.fence(coordinator, request(3, Action::Reboot, true));
+        let (node, run, call) = world.calls[0].clone();
+        world.restart(2, &config(ANY, ""));
+        world.tell(node, Event::Inherited { run, origin: call.origin.unwrap() });
+        world.connect(1, 2);
+        world.fence(1, request(3, Action::Reboot, true));
+        world.run(60_000);
+        assert_eq!(world.used, ["f reboot n3 on n2"], "coordinated by n{coordinator}");
+        assert!(world.fencers[&NodeId(1)].is_off(&target(3)));
+    }
+}
+
+#[test]
+fn a_node_that_returns_without_its_storage_raises_no_alarm() {
+    let mut world = World::new(3, &config(ANY, ""));
+    world.unfence(false);
+    members(&mut world, &[1, 2]);
+    world.fence(1, request(3, Action::Off, true));
+    world.run(1_000);
+    members(&mut world, &[1, 2, 3]);
+    assert_eq!(world.warnings, [""; 0]);
+    assert!(!world.fencers[&NodeId(1)].records()[0].refuted);
+}
+
+#[test]
+fn a_node_that_was_unfenced_must_be_fenced_again_in_the_same_boot() {
+    let mut world = World::new(3, &config(ANY, ""));
+    world.unfence(false);
+    for action in [Action::Off, Action::On, Action::Off] {
+        world.fence(1, request(3, action, true));
+        world.run(1_000);
+        let is_off = [1, 2].map(|member| world.fencers[&NodeId(member)].is_off(&target(3)));
+        assert_eq!(is_off, [action == Action::Off; 2]);
+    }
+    assert_eq!(world.used, ["f off n3 on n1", "f on n3 on n1", "f off n3 on n1"]);
+}

@@ -1,0 +1,56 @@
+//! Tests of the limit on fencings.
+
+use model::{BootId, NodeId};
+
+use crate::core::testing::{World, config, request};
+use crate::core::{Action, Event};
+
+/// A cluster in which one member was fenced and the fencing of another one waits for an operator.
+fn held() -> World {
+    let mut world = World::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
+    world.fence(1, request(2, Action::Reboot, true));
+    world.run(1_000);
+    world.view(&[1, 2, 3, 4].map(NodeId));
+    world.fence(1, request(3, Action::Reboot, true));
+    world.run(10_000);
+    assert_eq!(world.used, ["f reboot n2 on n1"]);
+    world
+}
+
+#[test]
+fn who_waits_for_an_operator_and_is_lost_is_fenced() {
+    let mut world = held();
+    world.view(&[1, 2, 4].map(NodeId));
+    world.run(1_000);
+    assert_eq!(world.used[1..], ["f reboot n3 on n1"]);
+    // that was no member that the cluster had fenced: another one may be
+    world.boots.insert(NodeId(3), BootId(33));
+    world.view(&[1, 2, 3, 4].map(NodeId));
+    world.tell(NodeId(1), Event::Forget { target: Some("n2".to_owned()) });
+    world.fence(1, request(4, Action::Reboot, true));
+    world.run(1_000);
+    assert_eq!(world.used[2..], ["f reboot n4 on n1"]);
+}
+
+#[test]
+fn who_waits_for_an_operator_and_is_not_to_be_fenced_any_more_is_left_alone() {
+    let mut world = held();
+    // the agent is repaired, and the failure cleaned up
+    world.tell(NodeId(1), Event::Wanted([].into()));
+    world.tell(NodeId(1), Event::Forget { target: None });
+    world.run(10_000);
+    assert_eq!(world.used.len(), 1, "{:?}", world.used);
+    assert_eq!(world.ends(4)[1], "n3 stays: the cluster does not want it any more");
+}
+
+#[test]
+fn a_clock_that_was_set_back_holds_no_fencing_for_longer() {
+    let mut world = World::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
+    world.now = 3_600_000;
+    world.fence(1, request(2, Action::Reboot, true));
+    world.run(1_000);
+    world.now = 10_000;
+    world.fence(1, request(3, Action::Reboot, true));
+    world.run(1_000);
+    assert_eq!(world.used.len(), 2, "{:?}", world.used);
+}

@@ -1,0 +1,72 @@
+//! Checks from a command line which nodes the fence devices can act on. It uses the same rules as the fencer.
+
+use std::collections::BTreeSet;
+
+use exec::secrets::Secrets;
+use pengine::FenceDevice;
+
+use crate::agent::{ask, describe};
+use crate::core::device::{self, Coverage, HostCheck};
+
+/// The targets of a device.
+#[derive(Clone, Debug)]
+pub enum Targets {
+    /// The device acts on every node.
+    All,
+    /// The names of nodes, or the names that the device has for them.
+    Listed(Vec<String>),
+    /// The device has no list. It must be asked for each node.
+    Unlisted,
+}
+
+/// Lists the targets of a device.
+///
+/// # Errors
+/// The agent is not installed, or fails.
+pub async fn targets(device: &FenceDevice, secrets: &Secrets) -> Result<Targets, String> {
+    let traits = describe(&device.agent).await?;
+    match device::host_check(device, &traits) {
+        HostCheck::Any => Ok(Targets::All),
+        HostCheck::StaticList => Ok(Targets::Listed(device::named(device))),
+        HostCheck::DynamicList => {
+            let output = ask(device, &traits, "list", None, secrets).await?;
+            Ok(Targets::Listed(device::first_column(&output).into_iter().collect()))
+        }
+        HostCheck::Status => Ok(Targets::Unlisted),
+    }
+}
+
+/// Checks for each node whether a device can act on it. An error means that the agent is missing or failed.
+pub async fn can_fence(
+    device: &FenceDevice,
+    nodes: &[String],
+    secrets: &Secrets,
+) -> Vec<Result<bool, String>> {
+    let traits = match describe(&device.agent).await {
+        Ok(traits) => traits,
+        Err(why) => return vec![Err(why); nodes.len()],
+    };
+    let mut list: Option<Result<BTreeSet<String>, String>> = None;
+    let mut results = Vec::new();
+    for node in nodes {
+        let mut status: Option<Result<(), String>> = None;
+        results.push(loop {
+            let listed = list.as_ref().map(|list| list.as_ref().map_err(String::as_str));
+            let told = status.as_ref().map(|one| one.as_ref().copied().map_err(String::as_str));
+            match device::coverage(device, &traits, node, listed, told) {
+                Coverage::Yes => break Ok(true),
+                Coverage::No => break Ok(false),
+                Coverage::Unknown(why) => break Err(why),
+                Coverage::NeedsList => {
+                    let output = ask(device, &traits, "list", None, secrets).await;
+                    list = Some(output.map(|output| device::listed(&output)));
+                }
+                Coverage::NeedsStatus => {
+                    status =
+                        Some(ask(device, &traits, "status", Some(node), secrets).await.map(drop));
+                }
+            }
+        });
+    }
+    results
+}

@@ -1,0 +1,59 @@
+//! Fence agents as real processes: across a restart of the node daemon, and with devices that cannot list their nodes.
+
+use std::time::Duration;
+
+use crate::world::{Told, World, want};
+
+pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+    ("an_agent_that_outlives_its_node_daemon_fences_once", || {
+        World::tell_fenced(3, outlives_daemon)
+    }),
+    ("doctor_and_fencer_agree_on_which_nodes_a_device_can_fence", || {
+        World::tell_fenced(3, coverage)
+    }),
+];
+
+/// Wraps `fence_lab`. The file `/usr/sbin/fence_cloud.list` holds the output of `list`; without it `list` fails.
+const CLOUD_AGENT: &str = r#"#!/bin/sh
+[ $# = 0 ] || exec /usr/sbin/fence_lab "$@"
+input=$(cat)
+case "$input" in *action=list*) exec cat /usr/sbin/fence_cloud.list;; esac
+echo "$input" | /usr/sbin/fence_lab
+"#;
+
+fn outlives_daemon(world: &mut World) -> Told {
+    world.does(0, "pcs constraint location power prefers ser1")?;
+    world.does(0, "pcs resource create one ocf:test:journal --disabled")?;
+    world.does(0, "pcs constraint location one prefers ser3 && pcs resource enable one")?;
+    world.started_on(0, "power", 0)?;
+    world.started_on(0, "one", 2)?;
+    world.until_idle(0)?;
+    world.power.slow_down(Duration::from_secs(5))?;
+    world.crash(2)?;
+    world.until_says(0, "ls /run/systole/fence-runs", &[".call"])?;
+    world.host(0).kill("systole node")?;
+    world.moved(1, "one", 2)?;
+    world.until_silent(0, "ls /run/systole/fence-runs", ".call")?;
+    let runs: usize = (0..2).map(|host| world.log(host).matches("'reboot' is done").count()).sum();
+    let log = world.log(0);
+    want(runs == 1 && log.contains("was started before this node daemon"), || {
+        format!("{runs} runs:\n{log}")
+    })?;
+    world.never_twice()
+}
+
+fn coverage(world: &mut World) -> Told {
+    let file = "/usr/sbin/fence_cloud";
+    world.does(0, &format!("cat >{file} <<'AGENT'\n{CLOUD_AGENT}AGENT\nchmod 755 {file}"))?;
+    world.does(0, &format!("printf '4710,ser1\\n4711,ser2\\n' >{file}.list"))?;
+    world.does(0, "pcs stonith create cloud fence_cloud && pcs stonith delete power")?;
+    world.says(0, "stonith_admin --list ser2", &["cloud"])?;
+    let doctor = world.refuses(0, "pcs cluster doctor", &["no fence device can fence ser3"])?;
+    want(!doctor.stdout.contains("can fence ser2"), || doctor.stdout.clone())?;
+    world.refuses(0, "pcs stonith fence ser3", &["no fence device is for ser3"])?;
+    // The account may not list its machines any more, so the device is asked for the status of each.
+    world.does(0, &format!("rm {file}.list && pcs stonith update cloud pcmk_list_retries=1"))?;
+    let doctor = world.run(0, "pcs cluster doctor")?;
+    want(!doctor.stdout.contains("no fence device can fence"), || doctor.stdout.clone())?;
+    world.says(0, "pcs stonith fence ser3", &["fenced"]).map(drop)
+}
