@@ -27,6 +27,9 @@ impl NodeCore {
     pub(super) fn tell_fencer(&mut self, now: Now, event: Event) {
         let now = stonithd::core::Now { monotonic: now.monotonic, wall: now.wall };
         let mut effects = Vec::new();
+        if self.listening.is_active(now.monotonic) {
+            self.fencer.handle(now, Event::Listen { until: self.listening.until() }, &mut effects);
+        }
         self.fencer.handle(now, event, &mut effects);
         self.queue.extend(effects.into_iter().map(Work::Fencer));
     }

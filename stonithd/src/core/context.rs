@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use model::Monotonic;
 use pengine::FenceDevice;
 
 use super::catalog::Catalog;
@@ -15,6 +16,8 @@ use super::self_fencing::SelfFencing;
 #[derive(Clone, Debug)]
 pub(super) struct Context {
     pub(super) now: Now,
+    /// See [`super::Event::Listen`].
+    pub(super) listens_until: Monotonic,
     pub(super) cluster: Cluster,
     pub(super) catalog: Catalog,
     pub(super) history: History,
@@ -39,6 +42,11 @@ impl Context {
     /// Returns the records that have not ended and whose coordinator is present.
     pub(super) fn in_progress(&self) -> impl Iterator<Item = &Record> {
         self.history.open().filter(|record| self.cluster.is_present(record.id.by))
+    }
+
+    /// Returns `true` while this node does not trust its view after a standstill.
+    pub(super) fn is_listening(&self) -> bool {
+        self.now.monotonic < self.listens_until
     }
 
     /// Returns `true` if any member is fencing this node.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::{Incarnation, NodeId, View};
+use model::{Incarnation, Monotonic, NodeId, View};
 use pengine::FenceDevice;
 
 use super::catalog::Catalog;
@@ -46,6 +46,7 @@ impl Fencer {
         Self {
             context: Context {
                 now: Now::default(),
+                listens_until: Monotonic(0),
                 cluster: Cluster::new(me),
                 catalog: Catalog::default(),
                 history: History::default(),
@@ -103,6 +104,7 @@ impl Fencer {
             Event::AgentEnded { run, result } => {
                 self.jobs.agent_ended(&self.context, run, result, out);
             }
+            Event::Listen { until } => self.context.listens_until = until,
             Event::Tick => {}
         }
         self.advance(out);

@@ -333,6 +333,7 @@ impl Fencing {
         let is_late = now.monotonic.since(self.offers.since()) >= *timeout_ms;
         let remark = match verdict {
             _ if !action.ends_boot() => None,
+            Verdict::Off(_) if context.is_listening() => return Transition::Wait(Phase::Selecting),
             Verdict::Off(proof) => {
                 self.evidence.proof.push(proof);
                 self.evidence.devices.push(self_fencing::DEVICE.to_owned());

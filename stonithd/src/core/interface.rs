@@ -46,6 +46,8 @@ pub enum Event {
     Inherited { run: u64, origin: CallOrigin },
     /// An agent has ended: what it printed, or why it failed.
     AgentEnded { run: u64, result: Result<String, String> },
+    /// This node has stood still, so its view may be outdated. It switches no node off before this time.
+    Listen { until: Monotonic },
     /// Time passed.
     Tick,
 }

@@ -295,6 +295,9 @@ impl Jobs {
         let is_due =
             |job: &&Job| matches!(job.state, JobState::Queued { not_before } if not_before <= now);
         let Some(job) = self.queue.get(index).filter(is_due) else { return Ok(()) };
+        if context.is_listening() && job.calls().any(|call| call.action.ends_boot()) {
+            return Ok(());
+        }
         let missing = || format!("there is no device {}", job.device);
         let device = context.local_device(&job.device).ok_or_else(missing)?;
         let Some(traits) = context.catalog.traits(&device.agent) else { return Ok(()) };

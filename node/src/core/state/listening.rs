@@ -37,6 +37,10 @@ impl Listening {
         }
     }
 
+    pub(in crate::core) fn until(&self) -> Monotonic {
+        self.until
+    }
+
     pub(in crate::core) fn is_active(&self, now: Monotonic) -> bool {
         now < self.until
     }

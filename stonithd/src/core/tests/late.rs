@@ -127,3 +127,16 @@ fn a_node_that_was_unfenced_must_be_fenced_again_in_the_same_boot() {
     }
     assert_eq!(world.used, ["f off n3 on n1", "f on n3 on n1", "f off n3 on n1"]);
 }
+
+#[test]
+fn a_delay_that_runs_out_during_a_standstill_does_not_strike_a_node_that_is_back() {
+    let mut world = World::new(2, &config(&[("f", "pcmk_host_check=none|pcmk_delay_base=2s")], ""));
+    members(&mut world, &[1]);
+    world.fence(1, request(2, Action::Reboot, true));
+    world.now += 6_000;
+    world.tell(NodeId(1), Event::Listen { until: model::Monotonic(world.now + 1_000) });
+    world.run(500);
+    members(&mut world, &[1, 2]);
+    world.run(10_000);
+    assert_eq!(world.used, [""; 0]);
+}
