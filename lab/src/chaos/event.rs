@@ -116,9 +116,11 @@ pub(super) enum Event {
     },
     LossLogged {
         by: HostId,
+        node: HostId,
     },
     JoinLogged {
         by: HostId,
+        node: HostId,
     },
 }
 
@@ -146,10 +148,13 @@ impl Event {
 
     /// Parses a line of a node's log. These events only time second faults; the judge does not rely on them.
     pub(super) fn from_log(by: HostId, line: &str) -> Option<Self> {
-        if line.contains(" is lost") {
-            Some(Self::LossLogged { by })
+        let node = HostId::parse(line.rsplit_once(" node=")?.1.trim_matches('"'))?;
+        if line.contains(&format!("{node} is lost")) {
+            Some(Self::LossLogged { by, node })
         } else {
-            line.contains(" joined").then_some(Self::JoinLogged { by })
+            // a node that begins to coordinate also logs its own join
+            let has_joined = node != by && line.contains(&format!("{node} joined"));
+            has_joined.then_some(Self::JoinLogged { by, node })
         }
     }
 }
@@ -175,8 +180,8 @@ impl fmt::Display for Event {
             Self::Fenced { by, target } => write!(f, "the device fences {target} for {by}"),
             Self::PoweredOff { host } => write!(f, "{host} is off"),
             Self::Booted { host } => write!(f, "{host} boots"),
-            Self::LossLogged { by } => write!(f, "{by} logs a lost node"),
-            Self::JoinLogged { by } => write!(f, "{by} logs a join"),
+            Self::LossLogged { by, node } => write!(f, "{by} logs that {node} is lost"),
+            Self::JoinLogged { by, node } => write!(f, "{by} logs that {node} joined"),
         }
     }
 }

@@ -128,8 +128,6 @@ struct Round<'a> {
 
 impl Round<'_> {
     fn run(&mut self, settle: Duration) -> Result<Duration, Abort> {
-        self.observe()?;
-        self.steps.clear();
         self.set_device().map_err(io_error("set the power switch"))?;
         for strike in [self.scenario.first].into_iter().chain(self.scenario.simultaneous) {
             self.strike(strike, None)?;
@@ -175,6 +173,10 @@ impl Round<'_> {
         }
     }
 
+    fn first_victim(&self) -> Option<HostId> {
+        self.record.faults.first().map(|(host, ..)| *host)
+    }
+
     fn has_had(&self, is_it: impl Fn(Fault) -> bool) -> bool {
         self.record.faults.iter().any(|(_, strike, _)| is_it(strike.fault))
     }
@@ -208,27 +210,26 @@ impl Round<'_> {
 
     fn judge(&mut self, event: Event) -> Result<(), Violation> {
         self.record.timeline.push((self.began.elapsed(), event));
-        self.steps.extend(Step::of(event));
+        self.steps.extend(self.first_victim().and_then(|first| Step::of(event, first)));
         self.runner.judge.observe(event)
     }
 
     /// Begins a fault on its victim, or on the next host that is up. `at` is the awaited step and its host.
     fn strike(&mut self, strike: Strike, at: Option<(Step, HostId)>) -> Result<(), Abort> {
-        let first = self.record.faults.first().map(|(host, ..)| *host);
         let wanted = match strike.victim {
             Victim::Host(host) => Some(host),
             Victim::Dc => Some(self.runner.dc),
             Victim::Promoted => Some(self.promoted),
             Victim::Actor => at.map(|(_, actor)| actor),
-            Victim::First => first,
+            Victim::First => self.first_victim(),
         };
         let bed = &self.runner.bed;
         let mut candidates =
             bed.hosts().cycle().skip(wanted.map_or(0, |host| host.0)).take(bed.hosts().count());
         let Some(host) = candidates.find(|host| bed.host(*host).is_up()) else { return Ok(()) };
         let Strike { fault, duration, .. } = strike;
-        self.record.faults.push((host, strike, at.map(|(step, _)| step)));
         self.announce(Event::FaultBegan { host, fault })?;
+        self.record.faults.push((host, strike, at.map(|(step, _)| step)));
         if fault == Fault::HungExecutor {
             self.announce(Event::ResourceDied { host, resource: Resource::PROMOTABLE })?;
         }

@@ -49,10 +49,10 @@ impl Step {
         Self::Rejoining,
     ];
 
-    /// Returns the step that an event marks, and the host that takes it.
-    pub(super) fn of(event: Event) -> Option<(Self, HostId)> {
+    /// Returns the step that an event marks, and the host that takes it. `first` is the victim of the first fault.
+    pub(super) fn of(event: Event, first: HostId) -> Option<(Self, HostId)> {
         match event {
-            Event::LossLogged { by } => Some((Self::LossSeen, by)),
+            Event::LossLogged { by, .. } => Some((Self::LossSeen, by)),
             Event::FenceRequested { by, .. } => Some((Self::AgentAsked, by)),
             Event::Fenced { by, .. } => Some((Self::SwitchedOff, by)),
             Event::ActionBegan { host, action: Action::Stop, .. } => Some((Self::StopBegun, host)),
@@ -63,7 +63,7 @@ impl Step {
                 Some((Self::PromoteBegun, host))
             }
             Event::Booted { host } => Some((Self::Booted, host)),
-            Event::JoinLogged { by } => Some((Self::Rejoining, by)),
+            Event::JoinLogged { by, node } if node == first => Some((Self::Rejoining, by)),
             _ => None,
         }
     }
@@ -200,6 +200,10 @@ impl Random {
             Fault::KilledDaemon | Fault::KilledExecutor => Duration::ZERO,
             // longer than the five seconds for which a late daemon still sends heartbeats
             Fault::PausedDaemon => self.millis(shortest_ms, 7 * TOKEN_MS),
+            // the host wakes after it is lost, and in a pair before the delayed fencing
+            Fault::PausedHost if shortest_ms < TOKEN_MS && self.below(3) != 0 => {
+                self.millis(TOKEN_MS, 2 * TOKEN_MS)
+            }
             // half of the faults end while the cluster is still reacting
             _ if self.below(2) == 0 => self.millis(shortest_ms, 5 * TOKEN_MS / 2),
             _ => self.millis(shortest_ms, 6 * TOKEN_MS),
