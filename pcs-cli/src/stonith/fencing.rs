@@ -20,8 +20,7 @@ pub(super) fn fence(context: &mut Context, words: &[String]) -> Cli {
         target: node.clone(),
         action: action.to_owned(),
         timeout_ms: 0,
-        // the delays of devices are for nodes that fence each other
-        delay_ms: None,
+        delay_ms: Some(0),
         tolerance_ms: 0,
     };
     act(context, Kind::Fence(wish), &format!("unable to fence '{node}'"))?;
