@@ -19,7 +19,7 @@ pub struct Silence {
 
 impl Silence {
     /// Reads a status that is `age_ms` old; none before the first view.
-    pub(super) fn of(status: &GroupStatus, age_ms: u64) -> Option<Self> {
+    pub fn of(status: &GroupStatus, age_ms: u64) -> Option<Self> {
         let mut heard: Vec<(u64, u32)> = status
             .members()
             .map(|member| {

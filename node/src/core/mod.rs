@@ -37,6 +37,7 @@ pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
 mod votes;
+pub mod vouching;
 mod wishes;
 mod without_quorum;
 pub mod work;

@@ -43,6 +43,23 @@ impl Chance {
         list.get(at)
     }
 
+    /// Picks one of several values, each with its weight.
+    pub fn weighted<T: Copy>(&mut self, choices: &[(u64, T)]) -> T {
+        let mut left = self.below(choices.iter().map(|(weight, _)| weight).sum());
+        for (weight, choice) in choices {
+            if left < *weight {
+                return *choice;
+            }
+            left -= weight;
+        }
+        unreachable!("no choice has a weight")
+    }
+
+    /// Returns a number from 1 to `nodes`.
+    pub fn node_number(&mut self, nodes: u32) -> u32 {
+        u32::try_from(self.between(1, nodes.into())).unwrap_or(1)
+    }
+
     /// Returns an id.
     pub fn id(&mut self) -> u128 {
         (u128::from(self.number()) << 64) | u128::from(self.number())

@@ -6,9 +6,9 @@ use model::{ExitCode, NodeId};
 use node::core::Input;
 use node::core::message::{Action, Caller, Change, Outcome, Target, ToolId, ToolRequest};
 
+use crate::configuration::{self, nvpair};
 use crate::invariants::kept_writes;
-use crate::setting::RESOURCES;
-use crate::world::World;
+use crate::world::{Happening, World};
 
 /// Between two attempts to have something done that must be done.
 const RETRY_MS: u64 = 400;
@@ -26,6 +26,10 @@ pub(crate) enum Wish {
     Enabled(&'static str, bool),
     /// Failures are to be forgotten.
     Cleanup,
+    /// `maintenance-mode` is to be on, or off.
+    Maintenance(bool),
+    /// The node that is asked is to leave in order.
+    Leave,
 }
 
 /// See the module.
@@ -38,6 +42,8 @@ pub(crate) struct Client {
     writes: u64,
     /// What must be done before the cluster can be whole, in order.
     todo: VecDeque<Wish>,
+    /// Everything that was ever put into `todo`.
+    reversals: VecDeque<Wish>,
     retry_at: u64,
 }
 
@@ -45,6 +51,14 @@ impl Client {
     /// A node daemon is gone, and the answers it owed.
     pub(crate) fn forget(&mut self, node: NodeId) {
         self.open.retain(|_, (at, _)| *at != node);
+    }
+
+    /// Has something asked for until it is done.
+    pub(crate) fn insist_on(&mut self, wish: Wish) {
+        if !self.reversals.contains(&wish) {
+            self.reversals.push_back(wish.clone());
+        }
+        self.todo.push_back(wish);
     }
 
     /// Tells whether nothing is left to be done.
@@ -56,15 +70,14 @@ impl Client {
 impl World {
     /// Asks a node's daemon for something.
     pub(crate) fn ask(&mut self, node: NodeId, wish: Wish) {
-        let Some(life) = self.hosts.get(&node).and_then(|h| h.core.as_ref()).map(|b| b.life) else {
-            return;
-        };
+        let Some(life) = self.host(node).core.as_ref().map(|daemon| daemon.life) else { return };
         self.client.asked += 1;
         let id = ToolId(self.client.asked);
         let request = self.request(&wish);
         self.note(|| format!("n{node} is asked: {wish:?}"));
         self.client.open.insert(id, (node, wish));
-        self.input(node, life, Input::Tool { id, request });
+        let input = Box::new(Input::Tool { id, request });
+        self.after(0, Happening::Input { node, life, input });
     }
 
     /// Makes a write that nobody made before.
@@ -89,7 +102,7 @@ impl World {
             })
         };
         match wish {
-            Wish::Configure => modify(self.setting.configuration(self.removed)),
+            Wish::Configure => modify(configuration::to_xml(&self.setting, self.removed)),
             Wish::Write(write) => {
                 let id = kept_writes::id(*write);
                 modify(format!(
@@ -113,6 +126,11 @@ impl World {
                      </meta_attributes></primitive>"
                 ))
             }
+            Wish::Maintenance(on) => modify(format!(
+                "<cluster_property_set id='cib-bootstrap-options'>{}</cluster_property_set>",
+                nvpair("cib-bootstrap-options", "maintenance-mode", &on.to_string())
+            )),
+            Wish::Leave => ToolRequest::Act { caller, action: Action::Leave { all: false } },
             Wish::Cleanup => {
                 ToolRequest::Act { caller, action: Action::Cleanup(Target::default()) }
             }
@@ -131,7 +149,7 @@ impl World {
             Wish::Write(write) => {
                 self.client.acknowledged.insert(*write);
             }
-            Wish::Standby(..) | Wish::Enabled(..) | Wish::Cleanup => {}
+            _ => {}
         }
         if self.client.todo.front() == Some(&wish) {
             self.client.todo.pop_front();
@@ -141,11 +159,9 @@ impl World {
 
     /// Undoes what the disturbances asked for.
     pub(crate) fn wish_all_well(&mut self) {
-        let mut todo = VecDeque::new();
-        todo.extend(self.ids().into_iter().map(|node| Wish::Standby(node, false)));
-        todo.extend(RESOURCES.iter().map(|name| Wish::Enabled(name, true)));
-        todo.push_back(Wish::Cleanup);
-        self.client.todo = todo;
+        // a reversal may have overtaken a change whose outcome was not known
+        self.client.todo = std::mem::take(&mut self.client.reversals);
+        self.client.todo.push_back(Wish::Cleanup);
     }
 
     /// Asks (again) for what must be done.
@@ -154,13 +170,11 @@ impl World {
             return;
         }
         let wish = if self.client.configured {
-            if !self.calm {
-                return;
-            }
             self.client.todo.front().cloned()
         } else {
             Some(Wish::Configure)
         };
+        let Some(wish) = wish else { return };
         let cores: Vec<NodeId> = self
             .hosts
             .iter()
@@ -168,9 +182,7 @@ impl World {
             .map(|(id, _)| *id)
             .collect();
         let Some(node) = self.chance.pick(&cores).copied() else { return };
-        if let Some(wish) = wish {
-            self.client.retry_at = self.now + RETRY_MS;
-            self.ask(node, wish);
-        }
+        self.client.retry_at = self.now + RETRY_MS;
+        self.ask(node, wish);
     }
 }

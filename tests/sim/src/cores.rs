@@ -1,26 +1,39 @@
 //! Node daemons: the heartbeat thread and the loop, and where their effects go.
 
 use crmd::core::interface::Duty;
+use crmd::core::journal::What;
 use membership::core::beat::Heartbeat;
 use membership::core::{Effect, Event, Group, Identity};
 use model::group::LinkId;
-use model::{ExecutorCommand, Incarnation, Monotonic, NodeId};
+use model::{ExecutorCommand, Incarnation, Monotonic, NodeId, View};
 use node::core::message::PeerMessage;
+use node::core::vouching::Voucher;
 use node::core::work::AT_ONCE_BYTES;
 use node::core::{Input, NodeCore, Output, Settings};
+use stonithd::core::device::AgentTraits;
+use stonithd::core::{Message, State};
 
 use crate::disk::Batch;
 use crate::host::DaemonLife;
 use crate::invariants::{one_dc, safe_start};
 use crate::protection::Protection;
 use crate::setting::TOKEN_MS;
+use crate::step::Step;
 use crate::world::{Happening, World};
 
-/// The loop is told the time this often.
-const TICK_MS: u64 = 20;
+/// The interval of the loop's ticks for [`BUSY_MS`] after any work.
+const BUSY_TICK_MS: u64 = 20;
+
+/// The interval of the loop's ticks otherwise.
+const IDLE_TICK_MS: u64 = 50;
+
+const BUSY_MS: u64 = 300;
 
 /// The longest that work on the document takes.
 const LONG_WORK_MS: u64 = 400;
+
+/// A plan that failed is made again after `cluster-recheck-interval` at the latest.
+const PLAN_RETRY_MS: u64 = 15_000;
 
 /// Between two attempts to reach an executor that is away.
 const DIAL_HANDS_MS: u64 = 20;
@@ -30,7 +43,7 @@ impl World {
         let (seed, salt, uuid) = (self.chance.number(), self.chance.number(), self.chance.id());
         let now = self.now;
         let host = self.host(node);
-        if !host.powered || host.boots != boots || host.core.is_some() {
+        if !host.is_in_boot(boots) || host.core.is_some() {
             return;
         }
         host.incarnation = (host.incarnation + 1).max(now);
@@ -57,7 +70,7 @@ impl World {
             // half of the daemons hand out all work on the document
             at_once_bytes: if salt % 2 == 0 { AT_ONCE_BYTES } else { 0 },
         };
-        let clocks = self.clocks(now);
+        let clocks = self.clocks(node, now);
         let mut first = Vec::new();
         let core = NodeCore::open(settings, durable, clocks, &mut first);
         let group = Group::new(identity, self.conf.clone(), Monotonic(0));
@@ -67,6 +80,11 @@ impl World {
             began: now,
             group,
             core,
+            voucher: Voucher::default(),
+            view_at: now,
+            met: Default::default(),
+            worked_at: now,
+            left_in_order: None,
             group_due: 0,
             group_wake: u64::MAX,
             frozen_until: 0,
@@ -76,7 +94,7 @@ impl World {
         self.note(|| format!("n{node} node daemon {life} starts"));
         self.carry_out(node, life, false, first);
         self.group_event(node, Event::Tick { late_ms: 0 });
-        self.after(TICK_MS, Happening::DaemonTick { node, life });
+        self.after(BUSY_TICK_MS, Happening::DaemonTick { node, life });
         self.after(1, Happening::DialExecutor { node, life });
         for other in self.ids().into_iter().filter(|other| *other != node) {
             let after = self.chance.between(5, 60);
@@ -148,21 +166,8 @@ impl World {
                 Effect::Send { link, to, heartbeat } => {
                     self.send_heartbeat(node, link, &to, &heartbeat);
                 }
-                Effect::View(view) => {
-                    self.note(|| {
-                        let members: Vec<u32> = view.members.keys().map(|id| id.0).collect();
-                        format!("n{node} view {} {members:?} quorate {}", view.number, view.quorate)
-                    });
-                    self.host(node).last_view = view.number;
-                    for (other, host) in &mut self.hosts {
-                        // a new boot is known: what the old one ran is certain to be gone
-                        if *other != node && host.powered && view.has_boot(*other, host.boot) {
-                            host.lost_with.clear();
-                        }
-                    }
-                    let input = Box::new(Input::View(view));
-                    self.after(1, Happening::Input { node, life, input });
-                }
+                Effect::View(view) => self.install_view(node, life, view),
+                Effect::Left => self.after(0, Happening::Left { node, life }),
                 Effect::Listen { ms } => {
                     let input = Box::new(Input::Listen { ms });
                     self.after(1, Happening::Input { node, life, input });
@@ -172,11 +177,59 @@ impl World {
                 Effect::AnswerUnlisted { .. }
                 | Effect::Peer { .. }
                 | Effect::LinkChange { .. }
-                | Effect::Warning(_)
-                | Effect::Left => {}
+                | Effect::Warning(_) => {}
             }
         }
         self.arm_group(node);
+    }
+
+    fn install_view(&mut self, node: NodeId, life: u64, view: View) {
+        self.note(|| {
+            let members: Vec<u32> = view.members.keys().map(|id| id.0).collect();
+            format!("n{node} view {} {members:?} quorate {}", view.number, view.quorate)
+        });
+        self.host(node).last_view = view.number;
+        for (other, host) in &mut self.hosts {
+            // a new boot is known: what the old one ran is certain to be gone
+            if *other != node && host.powered && view.has_boot(*other, host.boot) {
+                host.lost_with.clear();
+            }
+        }
+        self.after(1, Happening::Input { node, life, input: Box::new(Input::View(view)) });
+    }
+
+    /// Notes the nodes that a view loses and gains, before the loop takes it.
+    fn observe_view(&mut self, node: NodeId, life: u64, view: &View) {
+        let now = self.now;
+        let Some(daemon) = self.daemon_of(node, life) else { return };
+        let before = &daemon.core.view().members;
+        let lost: Vec<NodeId> =
+            before.keys().copied().filter(|id| !view.members.contains_key(id)).collect();
+        let joined: Vec<_> =
+            view.members.values().filter(|m| !before.contains_key(&m.id)).collect();
+        let merges = joined.iter().any(|m| daemon.met.get(&m.id) == Some(&m.incarnation));
+        let rejoined = joined.iter().map(|m| m.id).find(|id| daemon.met.contains_key(id));
+        daemon.met.extend(joined.iter().map(|m| (m.id, m.incarnation)));
+        daemon.view_at = now;
+        self.counts.merges += u64::from(merges && view.lowest() == Some(node));
+        if let Some(other) = rejoined {
+            self.reach(Step::Rejoin, node, other);
+        }
+        for other in lost {
+            self.break_wire(node, other);
+            self.reach(Step::LossSeen, node, other);
+            let outcome = self.causes.check_view(node, view, other);
+            self.hold(outcome);
+        }
+    }
+
+    /// Stops the heartbeats while the loop is stuck.
+    pub(crate) fn check_loop(&mut self, node: NodeId, life: u64) {
+        let now = self.now;
+        if let Some(daemon) = self.daemon_of(node, life) {
+            let is_stuck = daemon.stalled_until > now;
+            self.group_event(node, Event::Stuck(is_stuck));
+        }
     }
 
     /// Queues the group's next wake-up; in a disturbed world timers are late at times.
@@ -196,21 +249,31 @@ impl World {
 
     pub(crate) fn daemon_ticks(&mut self, node: NodeId, life: u64) {
         let late = if !self.calm && self.chance.permille(20) { self.chance.below(100) } else { 0 };
-        if self.daemon_of(node, life).is_some() {
-            self.after(TICK_MS + late, Happening::DaemonTick { node, life });
-            self.input(node, life, Input::Tick);
+        let now = self.now;
+        let Some(daemon) = self.daemon_of(node, life) else { return };
+        if daemon.left_in_order.is_some() {
+            return;
+        }
+        let pause = if now < daemon.worked_at + BUSY_MS { BUSY_TICK_MS } else { IDLE_TICK_MS };
+        self.after(pause + late, Happening::DaemonTick { node, life });
+        self.input(node, life, Input::Tick);
+        if self.setting.fencing.has_sbd() {
+            self.vouch(node, life);
         }
     }
 
     /// Tells a node daemon something and carries out what it answers.
     pub(crate) fn input(&mut self, node: NodeId, life: u64, input: Input) {
-        let now = self.now;
-        let wall = self.wall();
-        let Some(core) = self.daemon_of(node, life) else { return };
-        let mut lost = Vec::new();
+        let (now, wall) = (self.now, self.wall(node));
+        if self.daemon_of(node, life).is_none_or(|daemon| daemon.left_in_order.is_some()) {
+            return;
+        }
         if let Input::View(view) = &input {
-            let before = core.core.view().members.keys();
-            lost.extend(before.copied().filter(|member| !view.members.contains_key(member)));
+            self.observe_view(node, life, view);
+        }
+        let Some(core) = self.daemon_of(node, life) else { return };
+        if !matches!(input, Input::Tick | Input::Peer { message: PeerMessage::Raft(_), .. }) {
+            core.worked_at = now;
         }
         let clocks = crmd::core::Now { monotonic: Monotonic(now - core.began), wall };
         // what the DC commands passes through the node daemon of the node it is for
@@ -218,11 +281,12 @@ impl World {
         let (role, mut out) = (core.core.controller().duty(), Vec::new());
         core.core.handle(clocks, input, &mut out);
         let role_now = core.core.controller().duty();
-        for peer in lost {
-            self.break_wire(node, peer);
-        }
         if role_now != role {
             self.note(|| format!("n{node} is {role_now:?} now"));
+            if role_now == Duty::Dc && self.client.configured {
+                self.counts.elections += 1;
+                self.reach(Step::Election, node, node);
+            }
         }
         self.carry_out(node, life, passes, out);
     }
@@ -234,6 +298,9 @@ impl World {
                 Output::Send { to, message, snapshot } => {
                     if let PeerMessage::Command(command) = &message {
                         self.judge_command(node, to, command);
+                    }
+                    if let PeerMessage::Fencer(message) = &message {
+                        self.observe_fencer(node, to, message);
                     }
                     self.send(node, to, message);
                     if snapshot {
@@ -260,17 +327,22 @@ impl World {
                     self.plan(node, life, plan, &document, now);
                 }
                 Output::DescribeFenceAgent { agent } => {
-                    let traits = Ok(stonithd::core::device::AgentTraits::default());
-                    self.input(node, life, Input::FenceAgentDescribed { agent, traits });
+                    let host_argument = Some("plug".to_owned());
+                    let traits = Ok(AgentTraits { host_argument, ..AgentTraits::default() });
+                    let input = Box::new(Input::FenceAgentDescribed { agent, traits });
+                    let after = self.chance.between(1, 300);
+                    self.after(after, Happening::Input { node, life, input });
                 }
-                Output::RunFenceAgent { run, call } => {
-                    self.use_fence_device(node, life, run, &call)
-                }
-                // only agents that switch a node on are ended, and here they do not
-                Output::StopFenceAgent { .. } => {}
+                Output::RunFenceAgent { run, call } => self.run_fence_agent(node, life, run, &call),
+                Output::StopFenceAgent { run } => self.stop_fence_agent(node, life, run),
                 Output::Journal(entry) => {
-                    self.note(|| format!("n{node} journal: {:?}", entry.what))
+                    self.note(|| format!("n{node} journal: {:?}", entry.what));
+                    if let What::Fenced { node: name, .. } = &entry.what {
+                        let fenced = self.setting.nodelist().into_iter().find(|(_, n)| n == name);
+                        self.reach(Step::Confirmed, node, fenced.map_or(node, |(id, _)| id));
+                    }
                 }
+                Output::Leave { in_order } => self.leave(node, life, in_order),
                 Output::Event(_) => {}
                 Output::Warn(text) => self.note(|| format!("n{node} warns: {text}")),
                 Output::SoleVoter => self.group_event(node, Event::WaitForAllSatisfied),
@@ -288,12 +360,22 @@ impl World {
                 | Output::KeepDecisions(_)
                 | Output::Alert(_)
                 | Output::SaveInput { .. }
-                | Output::Reload
-                | Output::Leave { .. } => {}
+                | Output::Reload => {}
             }
         }
         for to in snapshots {
             self.input(node, life, Input::SnapshotSent { to, delivered: true });
+        }
+    }
+
+    fn observe_fencer(&mut self, from: NodeId, to: NodeId, message: &Message) {
+        let Message::Records(records) = message else {
+            return self.note(|| format!("n{from} fencer to n{to}: {message:?}"));
+        };
+        let pending = records.iter().filter(|record| record.state == State::Pending);
+        let mut requests = pending.map(|record| &record.request);
+        if let Some(target) = requests.find(|r| r.action.ends_boot()).and_then(|r| r.target.node) {
+            self.reach(Step::FencingRequested, from, target);
         }
     }
 
@@ -315,6 +397,9 @@ impl World {
                 format!("n{node} to executor of n{target}: {} under {authority}", operation.key())
             });
             self.hold(outcome);
+            if operation.action == model::AgentAction::Start {
+                self.reach(Step::StartSent, node, target);
+            }
         }
         if leads {
             let outcome = self.terms.note(node, authority);
@@ -368,7 +453,11 @@ impl World {
         now: model::WallTime,
     ) {
         self.plans += 1;
-        let dies = !self.calm && self.chance.permille(5);
+        let dies = self.has_random_failures() && self.chance.permille(5);
+        if dies {
+            self.causes.note_fault();
+            self.host(node).changed_at = self.now + PLAN_RETRY_MS;
+        }
         let answer = if dies {
             Err("the simulated scheduler died".to_owned())
         } else {

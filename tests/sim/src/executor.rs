@@ -9,10 +9,14 @@ use model::{
 };
 use node::core::Input;
 
-use crate::host::{Call, ExecutorLife, Process};
-use crate::invariants::{one_dc, one_place};
+use crate::host::{Call, ExecutorLife, Hang, Process};
+use crate::invariants::{one_dc, one_place, restarts};
 use crate::protection::Protection;
+use crate::setting::SLOW_RESOURCE;
 use crate::world::{Happening, World};
+
+/// The time of an agent that hangs, unless it is killed.
+const HANG_MS: u64 = 60_000;
 
 impl World {
     pub(crate) fn start_executor(&mut self, node: NodeId, boots: u64) {
@@ -20,7 +24,7 @@ impl World {
         let forgets = self.removed == Some(Protection::TakingUp);
         let now = self.now;
         let host = self.host(node);
-        if !host.powered || host.boots != boots || host.executor.is_some() {
+        if !host.is_in_boot(boots) || host.executor.is_some() {
             return;
         }
         host.executor_lives += 1;
@@ -37,9 +41,12 @@ impl World {
             life,
             executor: Executor::new(settings),
             wake: u64::MAX,
-            frozen_until: 0,
+            frozen_until: if matches!(host.hang, Some((Hang::EveryExecutor, _))) {
+                u64::MAX
+            } else {
+                0
+            },
             link: None,
-            highest: Authority::default(),
         });
         let started = host.started.clone();
         let calls = host.calls.clone();
@@ -62,6 +69,30 @@ impl World {
             if !forgets {
                 self.executor_event(node, event);
             }
+        }
+    }
+
+    /// Ends the executor. Operations under runners go on.
+    pub(crate) fn end_executor(&mut self, node: NodeId) {
+        let host = self.host(node);
+        host.executor = None;
+        host.hang.take_if(|(hang, _)| *hang == Hang::Executor);
+        host.processes.retain(|_, process| {
+            process.watcher = None;
+            process.has_runner()
+        });
+        if host.core.as_mut().and_then(|core| core.executor_link.take()).is_some() {
+            self.dial_executor_later(node);
+        }
+    }
+
+    /// Kills the executor, which starts again after `back_after` milliseconds.
+    pub(crate) fn kill_executor(&mut self, node: NodeId, back_after: u64) {
+        if self.host(node).executor.is_some() {
+            self.note(|| format!("n{node} executor killed, back after {back_after} ms"));
+            self.end_executor(node);
+            let boots = self.host(node).boots;
+            self.after(back_after, Happening::StartExecutor { node, boots });
         }
     }
 
@@ -92,20 +123,20 @@ impl World {
 
     pub(crate) fn to_executor(&mut self, node: NodeId, link: u64, mut command: ExecutorCommand) {
         let removed = self.removed;
-        let Some(life) = &mut self.host(node).executor else { return };
-        if life.link != Some(link) {
+        let host = self.host(node);
+        let Some(life) = host.executor.as_ref().filter(|life| life.link == Some(link)) else {
             return;
-        }
-        let late = one_dc::is_late(&command, life.highest);
+        };
+        let late = one_dc::is_late(&command, host.highest);
         let authority = one_dc::authority(&command);
         if late && removed == Some(Protection::Authority) {
             raise(&mut command, life.executor.highest());
         }
         if matches!(command, ExecutorCommand::GiveWay { keeps_authority: false }) {
-            life.highest = Authority::default();
+            host.highest = Authority::default();
         }
         let told = one_dc::authority(&command);
-        let what = format!("{command:?}");
+        let what = if late { format!("{command:?}") } else { String::new() };
         let out = self.executor_event(node, Event::Command(command));
         let refused = out.iter().any(|report| {
             matches!(report, ExecutorReport::Refused { authority, .. } if Some(*authority) == told)
@@ -119,10 +150,9 @@ impl World {
                 what.chars().take(200).collect::<String>()
             )));
         }
-        if let (false, Some(authority), Some(life)) =
-            (refused, authority, &mut self.host(node).executor)
-        {
-            life.highest = life.highest.max(authority);
+        if let (false, Some(authority)) = (refused, authority) {
+            let host = self.host(node);
+            host.highest = host.highest.max(authority);
         }
     }
 
@@ -141,9 +171,12 @@ impl World {
 
     /// Tells the executor something and does what it wants; returns what it reported.
     fn executor_event(&mut self, node: NodeId, event: Event) -> Vec<ExecutorReport> {
-        let (now, wall) = (Monotonic(self.now), self.wall());
+        let (now, wall) = (Monotonic(self.now), self.wall(node));
         let mut effects = Vec::new();
         let Some(life) = &mut self.host(node).executor else { return Vec::new() };
+        if life.frozen_until == u64::MAX {
+            return Vec::new();
+        }
         life.executor.handle(now, wall, event, &mut effects);
         let (number, link) = (life.life, life.link);
         let mut reports = Vec::new();
@@ -223,24 +256,32 @@ impl World {
         call_id: i64,
         operation: Arc<Operation>,
     ) {
-        let rough = !self.calm;
-        // a stop that fails needs fencing, so it must not where there is none
-        let fenced = self.setting.fencing == crate::setting::Fencing::Reliable;
-        let may_fail = operation.action != AgentAction::Stop || fenced;
-        let hangs = rough && may_fail && self.chance.permille(15);
-        let most = if operation.action == AgentAction::Monitor { 60 } else { 700 };
-        let mut takes = self.chance.between(5, if rough { most } else { 40 });
-        if hangs {
-            takes = 60_000;
-        }
+        let outcome = restarts::check(&self.causes, node, &operation);
+        self.hold(outcome);
+        let is_stop = operation.action == AgentAction::Stop;
+        // only a fencing recovers from a failed stop
+        let may_fail = self.has_random_failures() && (!is_stop || self.setting.fencing.works());
+        let hangs = may_fail && self.chance.permille(15);
+        let (longest_ms, failures) = match operation.action {
+            AgentAction::Monitor => (60, 4),
+            AgentAction::Stop if operation.resource.as_str() == SLOW_RESOURCE => {
+                (self.setting.slow_stop_ms, 10)
+            }
+            _ => (700, 12),
+        };
+        let takes = self.chance.between(5, if self.calm { 40 } else { longest_ms });
+        let takes = if hangs { HANG_MS } else { takes };
         let acts = self.chance.below(takes + 1);
-        let fails = rough
-            && match operation.action {
-                AgentAction::Start => self.chance.permille(15),
-                AgentAction::Stop => may_fail && self.chance.permille(10),
-                AgentAction::Monitor => self.chance.permille(4),
-                _ => false,
-            };
+        let fails =
+            (may_fail && self.chance.permille(failures)) || (is_stop && self.host(node).stops_fail);
+        let is_faulty = hangs || fails;
+        if is_faulty {
+            self.causes.note_fault();
+        }
+        if is_faulty && is_stop {
+            self.causes.touch(node);
+            self.host(node).failed_stops.insert(operation.resource.clone());
+        }
         let outcome = Outcome {
             status: ExecStatus::Done,
             rc: i32::from(fails),
@@ -249,15 +290,21 @@ impl World {
         };
         let process = self.number();
         let began = self.now;
-        let key = operation.key();
+        self.note(|| format!("n{node} runs {} (process {process}, {takes} ms)", operation.key()));
         let host = self.host(node);
-        let made =
-            Process { operation, call_id, began, watcher: Some(watcher), acted: false, outcome };
+        let made = Process {
+            operation,
+            call_id,
+            began,
+            watcher: Some(watcher),
+            acted: false,
+            is_faulty,
+            outcome,
+        };
         if made.has_runner() {
             host.calls.insert(call_id, Call::Running(process));
         }
         host.processes.insert(process, made);
-        self.note(|| format!("n{node} runs {key} (process {process}, {takes} ms)"));
         self.after(acts, Happening::Acts { node, process });
         self.after(takes, Happening::Ends { node, process });
     }
@@ -278,6 +325,7 @@ impl World {
                     began,
                     watcher: Some(watcher),
                     acted: true,
+                    is_faulty: false,
                     outcome,
                 };
                 self.host(node).processes.insert(process, made);
@@ -326,6 +374,7 @@ impl World {
             }
             AgentAction::Stop if !fails => {
                 host.active.remove(&resource);
+                host.failed_stops.remove(&resource);
                 self.note(|| format!("n{node} {resource} is stopped"));
             }
             AgentAction::Monitor if !fails => {
@@ -340,6 +389,9 @@ impl World {
         let host = self.host(node);
         let Some(mut process) = host.processes.remove(&number) else { return };
         process.outcome.exec_time_ms = now - process.began;
+        if process.has_runner() || process.is_faulty {
+            host.changed_at = host.changed_at.max(now);
+        }
         if process.has_runner() && host.calls.contains_key(&process.call_id) {
             let call = Call::Finished {
                 operation: Arc::clone(&process.operation),
@@ -349,8 +401,12 @@ impl World {
             host.calls.insert(process.call_id, call);
         }
         let Some((life, token)) = process.watcher else { return };
-        if host.executor.as_ref().is_some_and(|executor| executor.life == life) {
-            self.executor_event(node, Event::Exited { token, outcome: process.outcome });
+        self.after(0, Happening::Exited { node, life, token, outcome: Box::new(process.outcome) });
+    }
+
+    pub(crate) fn agent_exited(&mut self, node: NodeId, life: u64, token: Token, outcome: Outcome) {
+        if self.host(node).executor.as_ref().is_some_and(|executor| executor.life == life) {
+            self.executor_event(node, Event::Exited { token, outcome });
         }
     }
 }

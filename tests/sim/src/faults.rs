@@ -1,145 +1,360 @@
-//! What goes wrong, and how it ends.
+//! The faults and the operator's actions that disturb a cluster.
 
 use model::{NodeId, ResourceId};
 
 use crate::client::Wish;
-use crate::setting::{RESOURCES, TOKEN_MS};
+use crate::host::Hang;
+use crate::invariants::healthy_node::Harm;
+use crate::setting::{Fencing, RESOURCES, TOKEN_MS};
 use crate::world::{Happening, World};
 
+/// A node daemon whose loop hangs for longer stops its heartbeats.
+const STUCK_MS: u64 = 5_000;
+
+/// A fault of one node, or an action of the operator on it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fault {
+    PowerLoss,
+    /// The node daemon is killed and is back well within the token.
+    DaemonRestart,
+    /// The node daemon is killed and may be back too late.
+    DaemonOutage,
+    ExecutorRestart,
+    ResourceCrash,
+    /// A resource crashes, and all stops on the node fail until it reboots.
+    FailingStop,
+    SlowDisk,
+    BrokenConnection,
+    ClockStep,
+    /// Nothing gets from this node to one other node, and perhaps nothing back.
+    Cut,
+    /// The nodes split into two sides.
+    Partition,
+    CableOut,
+    /// The cable returns at about the time at which the other nodes give up on this one.
+    CableOutForToken,
+    /// Heartbeats get through, messages do not.
+    NoMessages,
+    DaemonPause,
+    /// The loop of the node daemon hangs, its heartbeat thread does not.
+    LoopHang,
+    ExecutorPause,
+    /// The executor hangs until it is restarted, or until the host reboots.
+    ExecutorHang,
+    HostPause,
+    /// All fence devices fail for a while.
+    DeviceOutage,
+    SbdRestart,
+    SbdHang,
+    SbdDiskLoss,
+    OrderlyStop,
+    Maintenance,
+    Standby,
+    Disable,
+    Cleanup,
+}
+
+/// Each fault with its share of all faults.
+const FAULTS: [(u64, Fault); 28] = [
+    (12, Fault::PowerLoss),
+    (8, Fault::DaemonRestart),
+    (4, Fault::DaemonOutage),
+    (8, Fault::ExecutorRestart),
+    (8, Fault::ResourceCrash),
+    (2, Fault::FailingStop),
+    (4, Fault::SlowDisk),
+    (5, Fault::BrokenConnection),
+    (4, Fault::ClockStep),
+    (5, Fault::Cut),
+    (3, Fault::Partition),
+    (8, Fault::CableOut),
+    (10, Fault::CableOutForToken),
+    (2, Fault::NoMessages),
+    (4, Fault::DaemonPause),
+    (4, Fault::LoopHang),
+    (3, Fault::ExecutorPause),
+    (2, Fault::ExecutorHang),
+    (6, Fault::HostPause),
+    (2, Fault::DeviceOutage),
+    (3, Fault::SbdRestart),
+    (2, Fault::SbdHang),
+    (4, Fault::SbdDiskLoss),
+    (6, Fault::OrderlyStop),
+    (4, Fault::Maintenance),
+    (5, Fault::Standby),
+    (5, Fault::Disable),
+    (2, Fault::Cleanup),
+];
+
+impl Fault {
+    /// Returns `true` if a cluster with this fencing can have the fault and must survive it.
+    fn suits(self, fencing: Fencing) -> bool {
+        match self {
+            Self::PowerLoss
+            | Self::DaemonRestart
+            | Self::ExecutorRestart
+            | Self::ResourceCrash
+            | Self::SlowDisk
+            | Self::BrokenConnection
+            | Self::ClockStep
+            | Self::Maintenance
+            | Self::Standby
+            | Self::Disable
+            | Self::Cleanup => true,
+            Self::DaemonOutage
+            | Self::Cut
+            | Self::Partition
+            | Self::CableOut
+            | Self::CableOutForToken
+            | Self::NoMessages
+            | Self::DaemonPause
+            | Self::LoopHang
+            | Self::ExecutorPause
+            | Self::ExecutorHang
+            | Self::HostPause
+            | Self::OrderlyStop => !fencing.loses_only_power(),
+            Self::FailingStop => fencing.works(),
+            Self::DeviceOutage => fencing.works() && fencing != Fencing::Watchdog,
+            Self::SbdRestart | Self::SbdHang => fencing.has_sbd(),
+            Self::SbdDiskLoss => fencing == Fencing::SbdDisk,
+        }
+    }
+
+    fn harm(self) -> Harm {
+        match self {
+            Self::DaemonRestart | Self::ExecutorRestart | Self::SbdRestart => Harm::Restart,
+            Self::OrderlyStop | Self::SbdDiskLoss => Harm::Slight,
+            Self::ResourceCrash
+            | Self::SlowDisk
+            | Self::BrokenConnection
+            | Self::ClockStep
+            | Self::DeviceOutage
+            | Self::Standby
+            | Self::Disable
+            | Self::Cleanup
+            // it harms the nodes of the smaller side, which need not include this one
+            | Self::Partition => Harm::None,
+            Self::Maintenance => Harm::Unmanaged,
+            Self::CableOut | Self::CableOutForToken | Self::DaemonPause | Self::HostPause => {
+                Harm::Absence
+            }
+            Self::FailingStop
+            | Self::NoMessages
+            | Self::LoopHang
+            | Self::ExecutorPause
+            | Self::ExecutorHang
+            | Self::PowerLoss
+            | Self::DaemonOutage
+            | Self::Cut
+            | Self::SbdHang => Harm::Serious,
+        }
+    }
+}
+
 impl World {
-    /// Lets something go wrong, or not; or lets somebody ask for something.
-    pub(crate) fn disturb(&mut self) {
-        let ids = self.ids();
-        let Some(node) = self.chance.pick(&ids).copied() else { return };
-        match self.chance.below(1000) {
-            0..25 => self.write(node),
-            25..30 => {
-                let on = self.chance.permille(500);
-                self.change(node, |_| Wish::Standby(node, on));
+    pub(crate) fn any_node(&mut self) -> NodeId {
+        NodeId(self.chance.node_number(self.setting.nodes))
+    }
+
+    fn any_other_node(&mut self, node: NodeId) -> NodeId {
+        let nodes = self.setting.nodes;
+        NodeId((node.0 - 1 + self.chance.node_number(nodes - 1)) % nodes + 1)
+    }
+
+    /// Injects a random fault.
+    pub(crate) fn inject_any(&mut self, node: NodeId) {
+        let fault = loop {
+            let fault = self.chance.weighted(&FAULTS);
+            if fault.suits(self.setting.fencing) {
+                break fault;
             }
-            30..35 => {
-                let on = self.chance.permille(500);
-                let name = self.resource();
-                self.change(node, |_| Wish::Enabled(name, on));
+        };
+        self.note(|| format!("FAULT n{node} {fault:?}"));
+        self.causes.note(self.now, node, fault.harm());
+        self.lasts(0);
+        self.inject(node, fault);
+    }
+
+    /// Draws the duration of a fault, and returns its end.
+    fn draw_end(&mut self, shortest_ms: u64, longest_ms: u64) -> u64 {
+        let ms = self.chance.between(shortest_ms, longest_ms);
+        self.note(|| format!("  for {ms} ms"));
+        self.lasts(ms)
+    }
+
+    fn inject(&mut self, node: NodeId, fault: Fault) {
+        match fault {
+            Fault::PowerLoss => {
+                self.power_off(node, "its power went");
+                let end = self.draw_end(500, 6_000);
+                self.at(end, Happening::PowerOn { node });
             }
-            35..37 => self.change(node, |_| Wish::Cleanup),
-            37..41 => self.lose_power(node),
-            41..49 => {
-                let quick = self.setting.loses_only_power() || self.chance.permille(700);
-                let back = self.chance.between(20, if quick { TOKEN_MS / 4 } else { 3_000 });
-                self.kill_daemon(node, back);
+            Fault::DaemonRestart | Fault::DaemonOutage => {
+                let longest = if fault == Fault::DaemonRestart { TOKEN_MS / 4 } else { 3_000 };
+                let end = self.draw_end(20, longest);
+                self.kill_daemon(node, end - self.now);
             }
-            49..55 => {
-                let back = self.chance.between(10, 600);
-                self.kill_executor(node, back);
+            Fault::ExecutorRestart => {
+                let end = self.draw_end(10, 600);
+                self.kill_executor(node, end - self.now);
             }
-            55..61 => self.crash_resource(node),
-            61..65 => {
-                let slow = self.chance.between(20, 700);
-                let until = self.now + self.chance.between(200, 3_000);
-                self.note(|| format!("n{node} disk is slow: {slow} ms a write"));
-                self.host(node).disk.slow = (until, slow);
+            Fault::ResourceCrash => self.crash_resource(node),
+            Fault::FailingStop => {
+                self.host(node).stops_fail = true;
+                self.crash_resource(node);
+                let end = self.draw_end(3_000, 5_000);
+                self.at(end, Happening::StopsWork { node });
             }
-            65..70 => {
-                let Some(other) = self.chance.pick(&ids).copied() else { return };
+            Fault::SlowDisk => {
+                self.host(node).disk.slow =
+                    (self.draw_end(200, 3_000), self.chance.between(20, 700));
+            }
+            Fault::BrokenConnection => {
+                let other = self.any_other_node(node);
                 self.break_wire(node, other);
             }
-            // what follows makes a node that is not off look lost
-            70..100 if !self.setting.loses_only_power() => self.disturb_time_and_space(node),
-            _ => {}
+            Fault::ClockStep => self.step_clock(node),
+            Fault::Cut | Fault::Partition | Fault::CableOut | Fault::CableOutForToken => {
+                self.cut_network(node, fault);
+            }
+            Fault::NoMessages => self.drop_messages(node),
+            Fault::DaemonPause | Fault::ExecutorPause | Fault::HostPause => self.pause(node, fault),
+            Fault::LoopHang => self.hang_loop(node),
+            Fault::ExecutorHang => self.hang_executor(node),
+            Fault::DeviceOutage => self.devices_fail_until = self.draw_end(500, 8_000),
+            Fault::SbdRestart => self.kill_sbd(node),
+            Fault::SbdHang => self.host(node).sbd.frozen_until = self.draw_end(500, 6_000),
+            Fault::SbdDiskLoss => self.host(node).sbd.disk_lost_until = self.draw_end(500, 8_000),
+            Fault::OrderlyStop => self.ask(node, Wish::Leave),
+            Fault::Maintenance => {
+                self.change(node, Wish::Maintenance(true), Wish::Maintenance(false));
+            }
+            Fault::Standby => {
+                self.change(node, Wish::Standby(node, true), Wish::Standby(node, false));
+            }
+            Fault::Disable => {
+                let name = self.chance.pick(&RESOURCES).copied().unwrap_or("a");
+                self.change(node, Wish::Enabled(name, false), Wish::Enabled(name, true));
+            }
+            Fault::Cleanup if self.client.configured => self.ask(node, Wish::Cleanup),
+            Fault::Cleanup => {}
         }
     }
 
-    fn disturb_time_and_space(&mut self, node: NodeId) {
-        let ids = self.ids();
-        let Some(other) = self.chance.pick(&ids).copied().filter(|other| *other != node) else {
-            return;
-        };
-        match self.chance.below(30) {
-            0..3 => self.cut(node, other),
-            3..5 => {
-                self.cut(node, other);
-                self.cut(other, node);
-            }
-            5..9 => {
-                for other in ids.into_iter().filter(|other| *other != node) {
-                    self.cut(node, other);
-                    self.cut(other, node);
-                }
-            }
-            9..17 => self.heal(),
-            17..21 => {
-                let until = self.now + self.chance.between(50, 2_500);
-                self.note(|| format!("n{node} node daemon stands still until {until}"));
-                if let Some(core) = &mut self.host(node).core {
-                    core.frozen_until = core.frozen_until.max(until);
-                }
-            }
-            21..25 => {
-                let until = self.now + self.chance.between(50, 2_500);
-                self.note(|| format!("n{node} loop hangs until {until}"));
-                if let Some(core) = &mut self.host(node).core {
-                    core.stalled_until = core.stalled_until.max(until);
-                }
-            }
-            25..28 => {
-                let until = self.now + self.chance.between(50, 1_500);
-                self.note(|| format!("n{node} executor stands still until {until}"));
-                if let Some(executor) = &mut self.host(node).executor {
-                    executor.frozen_until = executor.frozen_until.max(until);
-                }
-            }
-            _ => {
-                let until = self.now + self.chance.between(500, 3_000);
-                self.note(|| format!("n{node} stands still as a whole until {until}"));
-                let host = self.host(node);
-                if let Some(core) = &mut host.core {
-                    core.frozen_until = core.frozen_until.max(until);
-                }
-                if let Some(executor) = &mut host.executor {
-                    executor.frozen_until = executor.frozen_until.max(until);
-                }
-            }
-        }
-    }
-
-    fn change(&mut self, node: NodeId, wish: impl FnOnce(&mut Self) -> Wish) {
+    /// Asks for a change of the configuration, and for its reversal some time later.
+    fn change(&mut self, node: NodeId, wish: Wish, reversal: Wish) {
         if self.client.configured {
-            let wish = wish(self);
             self.ask(node, wish);
+            let end = self.draw_end(500, 6_000);
+            self.at(end, Happening::Wished(reversal));
         }
     }
 
-    fn resource(&mut self) -> &'static str {
-        self.chance.pick(&RESOURCES).copied().unwrap_or("a")
-    }
-
-    fn lose_power(&mut self, node: NodeId) {
-        self.power_off(node, "its power went");
-        let back = self.chance.between(500, 6_000);
-        self.after(back, Happening::PowerOn { node });
-    }
-
-    /// A service dies by itself; a monitor is to notice.
+    /// Ends a resource behind the cluster's back. Its monitor must notice that.
     fn crash_resource(&mut self, node: NodeId) {
-        let resource = ResourceId::from(self.resource());
-        if self.host(node).active.remove(&resource) {
-            self.note(|| format!("n{node} {resource} crashed"));
+        let active = &self.host(node).active;
+        let all = RESOURCES.map(ResourceId::from);
+        let here: Vec<ResourceId> = all.into_iter().filter(|id| active.contains(id)).collect();
+        let Some(resource) = self.chance.pick(&here) else { return };
+        self.host(node).active.remove(resource);
+        self.note(|| format!("n{node} {resource} crashed"));
+        self.lasts(self.setting.monitor_ms);
+    }
+
+    fn step_clock(&mut self, node: NodeId) {
+        let longest = self.chance.weighted(&[(1, 3_000), (1, 7_200_000)]);
+        let step_ms = self.chance.below(2 * longest).cast_signed() - longest.cast_signed();
+        self.note(|| format!("n{node} clock steps by {step_ms} ms"));
+        self.host(node).clock_offset_ms += step_ms;
+    }
+
+    fn cut_network(&mut self, node: NodeId, fault: Fault) {
+        let other = self.any_other_node(node);
+        let (side, rest): (Vec<NodeId>, Vec<NodeId>) = match fault {
+            Fault::Cut => (vec![node], vec![other]),
+            Fault::Partition if self.setting.nodes > 3 => {
+                self.ids().into_iter().partition(|id| [node, other].contains(id))
+            }
+            _ => self.ids().into_iter().partition(|id| *id == node),
+        };
+        // nobody can tell which of two equal sides has the fault
+        let harmed = if side.len() == rest.len() { &rest[..] } else { &[] };
+        for node in side.iter().chain(harmed) {
+            self.causes.touch(*node);
+        }
+        let mut cuts: Vec<_> =
+            side.iter().flat_map(|a| rest.iter().map(move |b| (*a, *b))).collect();
+        if fault != Fault::Cut || self.chance.permille(400) {
+            cuts.extend(cuts.clone().into_iter().map(|(from, to)| (to, from)));
+        }
+        for (from, to) in &cuts {
+            self.cut(*from, *to);
+        }
+        let end = match fault {
+            Fault::CableOutForToken => self.draw_end(TOKEN_MS - 200, TOKEN_MS + 150),
+            _ => self.draw_end(200, 9_000),
+        };
+        self.at(end, Happening::Mend(cuts));
+    }
+
+    /// Returns `true` if a hang without an end may begin: fencing must work, and the other nodes
+    /// must be able to decide on it.
+    fn may_hang_for_ever(&self) -> bool {
+        self.setting.fencing.works() && self.hosts.values().all(|host| host.hang.is_none())
+    }
+
+    fn drop_messages(&mut self, node: NodeId) {
+        if self.setting.nodes == 2 {
+            // neither node of a pair gets the messages of the other one
+            let other = self.any_other_node(node);
+            self.causes.touch(other);
+        }
+        let cuts = self.mute(node);
+        if self.may_hang_for_ever() && self.host(node).powered && self.chance.permille(400) {
+            self.host(node).hang = Some((Hang::Messages, self.now));
+        } else {
+            let end = self.draw_end(500, 9_000);
+            self.at(end, Happening::Unmute(cuts));
         }
     }
 
-    /// Ends all faults: the network is whole, every host has power, every process runs.
-    pub(crate) fn calm_down(&mut self) {
-        self.note(|| "calm".to_owned());
-        self.calm = true;
-        self.heal();
-        for node in self.ids() {
-            if !self.host(node).powered {
-                let after = self.chance.below(1_000);
-                self.after(after, Happening::PowerOn { node });
-            }
-            self.host(node).disk.slow = (0, 0);
+    fn pause(&mut self, node: NodeId, fault: Fault) {
+        let end = self.draw_end(50, if fault == Fault::HostPause { 6_000 } else { 2_500 });
+        let host = self.host(node);
+        if let Some(daemon) = host.core.as_mut().filter(|_| fault != Fault::ExecutorPause) {
+            daemon.frozen_until = daemon.frozen_until.max(end);
         }
-        self.wish_all_well();
+        if let Some(executor) = host.executor.as_mut().filter(|_| fault != Fault::DaemonPause) {
+            executor.frozen_until = executor.frozen_until.max(end);
+        }
+        if fault == Fault::HostPause && host.powered {
+            host.sbd.frozen_until = host.sbd.frozen_until.max(end);
+        }
+    }
+
+    fn hang_loop(&mut self, node: NodeId) {
+        let longest = self.chance.weighted(&[(2, 2_500), (1, 10_000)]);
+        let (now, end) = (self.now, self.draw_end(50, longest));
+        let Some(daemon) = &mut self.host(node).core else { return };
+        daemon.stalled_until = daemon.stalled_until.max(end);
+        let life = daemon.life;
+        if end > now + STUCK_MS {
+            self.after(STUCK_MS, Happening::LoopChecked { node, life });
+            self.at(end, Happening::LoopChecked { node, life });
+        }
+    }
+
+    fn hang_executor(&mut self, node: NodeId) {
+        if !self.may_hang_for_ever() {
+            return self.pause(node, Fault::ExecutorPause);
+        }
+        let hang = self.chance.weighted(&[(1, Hang::Executor), (1, Hang::EveryExecutor)]);
+        let now = self.now;
+        let host = self.host(node);
+        if let Some(executor) = &mut host.executor {
+            executor.frozen_until = u64::MAX;
+            host.hang = Some((hang, now));
+            self.note(|| format!("  {hang:?} hangs"));
+        }
     }
 }

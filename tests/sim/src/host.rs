@@ -5,15 +5,40 @@ use std::sync::Arc;
 
 use lrmd::core::{Executor, Outcome, Started, Token};
 use membership::core::Group;
-use model::{AgentAction, Authority, BootId, Operation, ResourceId};
+use model::{AgentAction, Authority, BootId, Incarnation, NodeId, Operation, ResourceId};
 use node::core::NodeCore;
+use node::core::vouching::Voucher;
+use sbd::core::Guard;
 
+use crate::devices::Device;
 use crate::disk::Disk;
+use crate::setting::Fencing;
 
 /// See the module.
 #[derive(Debug)]
 pub(crate) struct Host {
     pub(crate) powered: bool,
+    /// The time at which the power last came or went.
+    pub(crate) switched_at: u64,
+    /// The power supplies that a device has switched off. The host needs one of two.
+    pub(crate) supplies_off: BTreeSet<Device>,
+    /// The host can write to the shared storage. This outlasts a boot.
+    pub(crate) has_storage: bool,
+    /// The time at which a device took the storage, until a device gives it back.
+    pub(crate) cut_off_at: Option<u64>,
+    pub(crate) sbd: Sbd,
+    /// The error of the wall clock.
+    pub(crate) clock_offset_ms: i64,
+    /// A hang that only the cluster can end, and its start.
+    pub(crate) hang: Option<(Hang, u64)>,
+    /// Every stop fails.
+    pub(crate) stops_fail: bool,
+    /// The resources whose last stop has failed.
+    pub(crate) failed_stops: BTreeSet<ResourceId>,
+    /// The time at which the last start or stop ended.
+    pub(crate) changed_at: u64,
+    /// The highest authority that an executor has accepted in this boot, by the simulator's account.
+    pub(crate) highest: Authority,
     pub(crate) boot: BootId,
     /// Counts boots, so that what was meant for an earlier one is recognised.
     pub(crate) boots: u64,
@@ -38,6 +63,44 @@ pub(crate) struct Host {
     pub(crate) started: BTreeMap<ResourceId, Started>,
 }
 
+/// The state of sbd on one host.
+#[derive(Debug, Default)]
+pub(crate) struct Sbd {
+    /// The daemon's core, while the daemon runs.
+    pub(crate) guard: Option<Guard>,
+    /// The daemon does nothing until then.
+    pub(crate) frozen_until: u64,
+    /// The time at which the armed watchdog resets the host.
+    pub(crate) expires_at: Option<u64>,
+    /// `/run/systole/sbd-guard` exists.
+    pub(crate) is_relied_on: bool,
+    /// The mailbox was emptied in this boot.
+    pub(crate) has_cleared_mailbox: bool,
+    /// The mailbox holds `reset`. It outlasts a boot.
+    pub(crate) has_mail: bool,
+    /// The host cannot use the disk until then. This outlasts a boot.
+    pub(crate) disk_lost_until: u64,
+}
+
+impl Sbd {
+    /// Forgets everything that ends with a boot.
+    pub(crate) fn power_off(&mut self) {
+        let Self { has_mail, disk_lost_until, .. } = *self;
+        *self = Self { has_mail, disk_lost_until, ..Self::default() };
+    }
+}
+
+/// A way in which a member is half dead.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Hang {
+    /// The executor hangs until it is restarted.
+    Executor,
+    /// Each executor of this boot hangs.
+    EveryExecutor,
+    /// No messages get through in this boot, only heartbeats.
+    Messages,
+}
+
 /// One incarnation of a node daemon: the heartbeat thread and the loop.
 #[derive(Debug)]
 pub(crate) struct DaemonLife {
@@ -45,6 +108,15 @@ pub(crate) struct DaemonLife {
     pub(crate) began: u64,
     pub(crate) group: Group,
     pub(crate) core: NodeCore,
+    pub(crate) voucher: Voucher,
+    /// The time of the last view.
+    pub(crate) view_at: u64,
+    /// The members of all views so far.
+    pub(crate) met: BTreeMap<NodeId, Incarnation>,
+    /// The time of the last input or output other than a tick or a heartbeat of the log.
+    pub(crate) worked_at: u64,
+    /// The loop has ended because the node leaves; `true` if it leaves in order.
+    pub(crate) left_in_order: Option<bool>,
     /// When the group must hear a tick.
     pub(crate) group_due: u64,
     /// The earliest wake-up that is queued.
@@ -66,8 +138,6 @@ pub(crate) struct ExecutorLife {
     pub(crate) frozen_until: u64,
     /// Which connection of a node daemon is served.
     pub(crate) link: Option<u64>,
-    /// The highest authority let in, kept apart from the executor's own.
-    pub(crate) highest: Authority,
 }
 
 /// An agent at work.
@@ -80,6 +150,8 @@ pub(crate) struct Process {
     pub(crate) watcher: Option<(u64, Token)>,
     /// Whether it has done what it does.
     pub(crate) acted: bool,
+    /// It hangs or fails.
+    pub(crate) is_faulty: bool,
     pub(crate) outcome: Outcome,
 }
 
@@ -98,6 +170,74 @@ impl Process {
 }
 
 impl Host {
+    /// Returns a host that has never had power.
+    pub(crate) fn new(has_storage: bool) -> Self {
+        Self {
+            powered: false,
+            switched_at: 0,
+            supplies_off: BTreeSet::new(),
+            has_storage,
+            cut_off_at: None,
+            sbd: Sbd::default(),
+            clock_offset_ms: 0,
+            hang: None,
+            stops_fail: false,
+            failed_stops: BTreeSet::new(),
+            changed_at: 0,
+            highest: Authority::default(),
+            boot: BootId(0),
+            boots: 0,
+            disk: Disk::default(),
+            marked: true,
+            incarnation: 0,
+            last_view: 0,
+            core: None,
+            executor: None,
+            executor_lives: 0,
+            active: BTreeSet::new(),
+            lost_with: BTreeSet::new(),
+            processes: BTreeMap::new(),
+            calls: BTreeMap::new(),
+            started: BTreeMap::new(),
+        }
+    }
+
+    /// Returns `true` if the host runs in the boot with this number.
+    pub(crate) fn is_in_boot(&self, boots: u64) -> bool {
+        self.powered && self.boots == boots
+    }
+
+    /// Returns `true` if the host is free of the faults that have no known end, and of their traces.
+    pub(crate) fn is_undisturbed(&self, fencing: Fencing) -> bool {
+        let is_harmless = |process: &Process| !process.has_runner() && !process.is_faulty;
+        self.hang.is_none()
+            && self.executor.is_some()
+            && self.failed_stops.is_empty()
+            && self.supplies_off.is_empty()
+            && !self.sbd.has_mail
+            && (self.has_storage || fencing != Fencing::Storage)
+            && self.core.as_ref().is_some_and(|daemon| !daemon.core.is_leaving())
+            && self.processes.values().all(is_harmless)
+    }
+
+    /// Returns `true` if only a reboot can make this host safe to unfence.
+    pub(crate) fn needs_reboot(&self) -> bool {
+        self.hang.is_some() || !self.failed_stops.is_empty()
+    }
+
+    /// Returns the time until which the host was at work on its resources, or unable to work.
+    pub(crate) fn busy_until(&self) -> u64 {
+        let (Some(daemon), Some(executor)) = (&self.core, &self.executor) else { return u64::MAX };
+        let is_busy = |process: &Process| process.has_runner() || process.is_faulty;
+        if self.needs_reboot() || self.processes.values().any(is_busy) {
+            return u64::MAX;
+        }
+        self.changed_at
+            .max(daemon.frozen_until)
+            .max(daemon.stalled_until)
+            .max(executor.frozen_until)
+    }
+
     /// Tells whether a resource is active here, or an agent is at work that may make it so.
     pub(crate) fn may_have(&self, resource: &ResourceId) -> bool {
         self.active.contains(resource)

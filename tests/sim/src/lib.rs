@@ -1,10 +1,10 @@
-//! A whole cluster under one seed: the shipped cores of two or three nodes, with a simulated
-//! network, disk, clock and agents between them.
+//! A whole cluster under one seed: the shipped cores of two to five nodes, with a simulated
+//! network, disk, clock, agents and fence devices between them.
 //!
 //! Each host has what a real one has: a heartbeat thread (`membership::core::Group`), a loop
-//! (`node::core::NodeCore`), an executor (`lrmd::core::Executor`), a scheduler (`pengine::schedule`), a disk
-//! and agents. What is simulated is only what carries their effects. A run has two phases: faults,
-//! during which nothing unsafe may happen, and calm, after which everything must be whole. The
+//! (`node::core::NodeCore`), an executor (`lrmd::core::Executor`), a scheduler (`pengine::schedule`) and
+//! perhaps sbd (`sbd::core::Guard`). Only their I/O is simulated. A run has two phases: faults,
+//! during which nothing unsafe may happen, and calm, after which the cluster must be healthy. The
 //! invariants are in `invariants`, a file each.
 
 #![allow(
@@ -15,18 +15,27 @@
 
 mod chance;
 mod client;
+mod configuration;
 mod cores;
+pub mod counts;
+mod devices;
 mod disk;
 mod executor;
 mod faults;
+mod fence_agents;
 mod host;
 mod invariants;
 mod network;
+mod power;
 pub mod protection;
 pub mod run;
+mod schedule;
 mod scheduler;
 mod setting;
+mod step;
+mod watchdog;
 mod world;
 
+pub use counts::Counts;
 pub use protection::Protection;
 pub use run::{Order, Report, run};

@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use sim::{Order, Protection, run};
+use sim::{Counts, Order, Protection, run};
 
 const USAGE: &str = "\
 Usage: sim [--seeds N | --seed S] [--first S] [--steps M] [--trace] [--break NAME] [--stop]
@@ -17,9 +17,25 @@ Usage: sim [--seeds N | --seed S] [--first S] [--steps M] [--trace] [--break NAM
   --seed S       run one seed
   --steps M      steps with faults, 40 simulated milliseconds each (default 1000)
   --trace        print the event log
-  --break NAME   remove a protection on purpose: authority, persistence, taking-up, adoption,
-                 proof, silence, boot-id
-  --stop         stop at the first failure";
+  --break NAME   remove a protection on purpose; an unknown name lists all
+  --stop         stop at the first failure
+
+With 100 seeds and 400 steps or more, a count of zero in the report is a failure.";
+
+/// A run of at least so many seeds and steps must reach everything that the report counts.
+const COVERING: (u64, u64) = (100, 400);
+
+/// The sums over all seeds.
+#[derive(Default)]
+struct Totals {
+    seeds: u64,
+    failed: u64,
+    events: u64,
+    plans: u64,
+    writes: usize,
+    slowest_ms: u64,
+    counts: Counts,
+}
 
 struct Arguments {
     first: u64,
@@ -76,8 +92,7 @@ fn main() -> ExitCode {
     }
     let began = Instant::now();
     let next = AtomicU64::new(0);
-    let failures = Mutex::new(Vec::new());
-    let totals = Mutex::new((0_u64, 0_u64, 0_usize, 0_u64));
+    let totals = Mutex::new(Totals::default());
     let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let work = || {
         loop {
@@ -93,10 +108,13 @@ fn main() -> ExitCode {
                 println!("{line}");
             }
             if let Ok(mut totals) = totals.lock() {
-                totals.0 += report.events;
-                totals.1 += report.plans;
-                totals.2 += report.writes;
-                totals.3 = totals.3.max(report.whole_after_ms);
+                totals.seeds += 1;
+                totals.failed += u64::from(report.failure.is_some());
+                totals.events += report.events;
+                totals.plans += report.plans;
+                totals.writes += report.writes;
+                totals.slowest_ms = totals.slowest_ms.max(report.whole_after_ms);
+                totals.counts += report.counts;
             }
             let Some(why) = report.failure else { continue };
             let flag = arguments.removed.as_ref().map(|(name, _)| format!(" --break {name}"));
@@ -105,9 +123,6 @@ fn main() -> ExitCode {
                 arguments.steps,
                 flag.unwrap_or_default()
             );
-            if let Ok(mut failures) = failures.lock() {
-                failures.push(seed);
-            }
             if arguments.stop {
                 next.store(arguments.count, Ordering::Relaxed);
             }
@@ -118,14 +133,18 @@ fn main() -> ExitCode {
             scope.spawn(work);
         }
     });
-    let failed = failures.lock().map_or(1, |failures| failures.len());
-    let (events, plans, writes, slowest) = totals.lock().map_or((0, 0, 0, 0), |totals| *totals);
+    let Ok(totals) = totals.into_inner() else { return ExitCode::FAILURE };
+    let Totals { seeds, failed, events, plans, writes, slowest_ms, counts } = totals;
     println!(
-        "{} seeds of {} steps: {failed} failed; {events} events, {plans} plans, {writes} writes \
-         acknowledged, slowest to be whole {slowest} ms; took {:.1} s",
-        arguments.count,
+        "{seeds} seeds of {} steps: {failed} failed; {events} events, {plans} plans, {writes} writes \
+         acknowledged, slowest to be whole {slowest_ms} ms; took {:.1} s\n{counts}",
         arguments.steps,
         began.elapsed().as_secs_f64()
     );
-    if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    let must_cover = seeds >= COVERING.0 && arguments.steps >= COVERING.1;
+    let zeros = if must_cover { counts.zeros() } else { Vec::new() };
+    for name in &zeros {
+        println!("FAILED: these seeds had no {name}, so they do not test them");
+    }
+    if failed == 0 && zeros.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

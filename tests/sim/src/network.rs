@@ -7,10 +7,14 @@ use model::{Incarnation, NodeId};
 use node::core::Input;
 use node::core::message::PeerMessage;
 
+use crate::host::Hang;
 use crate::world::{Happening, World};
 
 /// Between two attempts to dial.
 const DIAL_PAUSE_MS: u64 = 60;
+
+/// Directions between nodes, each as sender and receiver.
+pub(crate) type Directions = Vec<(NodeId, NodeId)>;
 
 /// A node daemon's outgoing link to another one.
 #[derive(Debug, Default)]
@@ -29,6 +33,11 @@ pub(crate) struct Wire {
 impl World {
     pub(crate) fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
         self.cut.contains(&(from, to))
+    }
+
+    /// Returns `true` if no messages get through in a direction.
+    fn is_blocked(&self, from: NodeId, to: NodeId) -> bool {
+        self.is_cut(from, to) || self.muted.contains(&(from, to))
     }
 
     /// Sends a heartbeat to some nodes.
@@ -64,7 +73,7 @@ impl World {
         else {
             return;
         };
-        let stalls = self.is_cut(from, to);
+        let stalls = self.is_blocked(from, to);
         let latency = if self.calm { 1 } else { self.setting.delay_ms / 10 + 1 };
         let after = self.chance.between(0, latency);
         let at = self.now + after;
@@ -103,7 +112,7 @@ impl World {
 
     /// A node daemon dials another one.
     pub(crate) fn dial(&mut self, from: NodeId, to: NodeId) {
-        let reachable = !self.is_cut(from, to) && !self.is_cut(to, from);
+        let reachable = !self.is_blocked(from, to) && !self.is_blocked(to, from);
         let here = self.hosts.get(&from).and_then(|host| host.core.as_ref());
         let Some(life) = here.map(|core| core.life) else {
             if let Some(wire) = self.wires.get_mut(&(from, to)) {
@@ -175,6 +184,26 @@ impl World {
             return;
         }
         self.note(|| format!("cut: n{from} to n{to}"));
+        self.give_up_later(from, to);
+    }
+
+    /// Returns all directions from and to a node.
+    pub(crate) fn connections_of(&self, node: NodeId) -> Directions {
+        self.wires.keys().copied().filter(|(from, to)| *from == node || *to == node).collect()
+    }
+
+    /// Lets only heartbeats through from and to a node; returns the directions.
+    pub(crate) fn mute(&mut self, node: NodeId) -> Directions {
+        let directions = self.connections_of(node);
+        for (from, to) in directions.iter().copied() {
+            if self.muted.insert((from, to)) && from == node {
+                self.give_up_later(from, to);
+            }
+        }
+        directions
+    }
+
+    fn give_up_later(&mut self, from: NodeId, to: NodeId) {
         for (from, to) in [(from, to), (to, from)] {
             if let Some(connection) = self.wires.get(&(from, to)).and_then(|wire| wire.up) {
                 let after = self.chance.between(800, 5_000);
@@ -185,29 +214,43 @@ impl World {
 
     pub(crate) fn give_up(&mut self, from: NodeId, to: NodeId, connection: u64) {
         let up = self.wires.get(&(from, to)).and_then(|wire| wire.up);
-        if up == Some(connection) && (self.is_cut(from, to) || self.is_cut(to, from)) {
+        if up == Some(connection) && (self.is_blocked(from, to) || self.is_blocked(to, from)) {
             self.break_wire(from, to);
         }
     }
 
-    /// Mends every cut: what was held up goes its way, in order.
-    pub(crate) fn heal(&mut self) {
-        if self.cut.is_empty() {
+    /// Ends cuts.
+    pub(crate) fn mend(&mut self, directions: &[(NodeId, NodeId)]) {
+        for (from, to) in directions.iter().copied() {
+            if self.cut.remove(&(from, to)) {
+                self.note(|| format!("mended: n{from} to n{to}"));
+                self.release(from, to);
+            }
+        }
+    }
+
+    /// Lets messages through again, except those of a node whose messages hang for the whole boot.
+    pub(crate) fn unmute(&mut self, directions: &[(NodeId, NodeId)]) {
+        for (from, to) in directions.iter().copied() {
+            let hangs = |node| matches!(self.host(node).hang, Some((Hang::Messages, _)));
+            if ![from, to].into_iter().any(hangs) && self.muted.remove(&(from, to)) {
+                self.release(from, to);
+            }
+        }
+    }
+
+    /// Delivers the messages that were held up, in order.
+    fn release(&mut self, from: NodeId, to: NodeId) {
+        if self.is_blocked(from, to) {
             return;
         }
-        self.note(|| "all cuts heal".to_owned());
-        self.cut.clear();
-        let keys: Vec<(NodeId, NodeId)> = self.wires.keys().copied().collect();
-        for (from, to) in keys {
-            let after = self.chance.between(0, 200);
-            let at = self.now + after;
-            let Some(wire) = self.wires.get_mut(&(from, to)) else { continue };
-            wire.last_at = wire.last_at.max(at);
-            let at = wire.last_at;
-            for (connection, incarnation, message) in std::mem::take(&mut wire.stalled) {
-                let message = Box::new(message);
-                self.at(at, Happening::Said { from, to, connection, incarnation, message });
-            }
+        let at = self.now + self.chance.between(0, 200);
+        let Some(wire) = self.wires.get_mut(&(from, to)) else { return };
+        wire.last_at = wire.last_at.max(at);
+        let at = wire.last_at;
+        for (connection, incarnation, message) in std::mem::take(&mut wire.stalled) {
+            let message = Box::new(message);
+            self.at(at, Happening::Said { from, to, connection, incarnation, message });
         }
     }
 }

@@ -1,10 +1,12 @@
 //! Protections that can be removed on purpose, to see that the invariants notice.
 //!
-//! The shipped crates know nothing of this: each removal sits where the simulated world touches
-//! them.
+//! Some protections are removed where the simulated world touches a core. A [`Safeguard`]
+//! sits inside a core, which asks whether it is enabled.
+
+use model::Safeguard;
 
 use crate::chance::Chance;
-use crate::setting::Setting;
+use crate::setting::{Fencing, Setting};
 
 /// One protection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,11 +27,13 @@ pub enum Protection {
     Silence,
     /// A boot has an id of its own: hosts keep theirs.
     BootId,
+    /// A rule inside a core.
+    Safeguard(Safeguard),
 }
 
 impl Protection {
     /// All of them, by name.
-    pub const ALL: [(&'static str, Self); 7] = [
+    pub const ALL: [(&'static str, Self); 16] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -37,11 +41,35 @@ impl Protection {
         ("proof", Self::Proof),
         ("silence", Self::Silence),
         ("boot-id", Self::BootId),
+        ("unfence-after-stop", Self::Safeguard(Safeguard::UnfenceAfterStop)),
+        ("left-running", Self::Safeguard(Safeguard::LeftRunning)),
+        ("hold-while-fencing", Self::Safeguard(Safeguard::HoldWhileFencing)),
+        ("spare-heard-node", Self::Safeguard(Safeguard::SpareHeardNode)),
+        ("executor-deadline", Self::Safeguard(Safeguard::ExecutorDeadline)),
+        ("connection-deadline", Self::Safeguard(Safeguard::ConnectionDeadline)),
+        ("isolated-node-abstains", Self::Safeguard(Safeguard::IsolatedNodeAbstains)),
+        ("paused-node-listens", Self::Safeguard(Safeguard::PausedNodeListens)),
+        ("stored-authority", Self::Safeguard(Safeguard::StoredAuthority)),
     ];
 
     /// Tells whether the cluster of a seed has what it protects from.
     pub fn matters_to(self, seed: u64) -> bool {
-        self != Self::Silence || Setting::draw(&mut Chance::new(seed)).has_wrong_device()
+        let Setting { fencing, nodes, .. } = Setting::draw(&mut Chance::new(seed));
+        match self {
+            Self::Silence => fencing == Fencing::WrongOutlet,
+            Self::Safeguard(Safeguard::UnfenceAfterStop) => fencing == Fencing::Storage,
+            Self::Safeguard(Safeguard::IsolatedNodeAbstains) => nodes > 2,
+            Self::Safeguard(Safeguard::PausedNodeListens) => nodes == 2,
+            _ => true,
+        }
+    }
+
+    /// Returns the safeguard that must be disabled to remove this protection.
+    pub fn safeguard(self) -> Option<Safeguard> {
+        match self {
+            Self::Safeguard(safeguard) => Some(safeguard),
+            _ => None,
+        }
     }
 
     /// Finds one by name.

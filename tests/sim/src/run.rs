@@ -1,5 +1,10 @@
 //! One seed: faults for a while, then none, and everything must be whole.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use model::Safeguard;
+
+use crate::counts::Counts;
 use crate::invariants::{afterwards, kept_writes};
 use crate::protection::Protection;
 use crate::world::World;
@@ -7,16 +12,15 @@ use crate::world::World;
 /// Simulated time of a step; in each something may go wrong.
 const STEP_MS: u64 = 40;
 
-/// How long a cluster may take to become whole once nothing goes wrong any more. Slowest are a
-/// plan that failed (tried again with the recheck after 15 s), a start or stop that hung when the
-/// faults ended, and a stuck process that does not die.
-const WHOLE_WITHIN_MS: u64 = 60_000;
+/// The time in which a cluster must become healthy after the last fault. The slowest recovery is that
+/// of a half-dead member, which invariant 10 limits.
+const WHOLE_WITHIN_MS: u64 = 180_000;
 
 /// It must stay whole for so long.
 const STEADY_MS: u64 = 1_000;
 
 /// Between two looks at whether it is whole.
-const LOOK_MS: u64 = 100;
+const LOOK_MS: u64 = 250;
 
 /// What to run.
 #[derive(Clone, Copy, Debug)]
@@ -32,7 +36,7 @@ pub struct Order {
 }
 
 /// What came of it.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Report {
     /// Which invariant did not hold, and how.
     pub failure: Option<String>,
@@ -40,6 +44,8 @@ pub struct Report {
     pub trace: Vec<String>,
     /// How much happened.
     pub events: u64,
+    /// The steps of recoveries that the run has reached.
+    pub counts: Counts,
     /// How many plans were made.
     pub plans: u64,
     /// How many writes were acknowledged.
@@ -50,46 +56,41 @@ pub struct Report {
 
 /// Runs a seed. A panic in a core is a failure like any other.
 pub fn run(order: Order) -> Report {
-    let failed = |failure: String| Report {
-        failure: Some(failure),
-        trace: Vec::new(),
-        events: 0,
-        plans: 0,
-        writes: 0,
-        whole_after_ms: 0,
-    };
-    std::panic::catch_unwind(|| carry_out(order)).unwrap_or_else(|panic| {
+    Safeguard::disable_only(order.removed.and_then(Protection::safeguard));
+    let mut world = World::new(order.seed, order.removed, order.trace);
+    let ran = catch_unwind(AssertUnwindSafe(|| carry_out(&mut world, order.steps)));
+    Safeguard::disable_only(None);
+    let whole_after_ms = ran.unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("?");
-        failed(format!("a core panicked: {text}"))
-    })
-}
-
-fn carry_out(order: Order) -> Report {
-    let mut world = World::new(order.seed, order.removed, order.trace);
-    for _ in 0..order.steps {
-        let end = world.now + STEP_MS;
-        world.run_until(end);
-        if world.failure.is_some() {
-            break;
-        }
-        world.pursue();
-        world.disturb();
-    }
-    let calm_at = world.now;
-    if world.failure.is_none() {
-        world.calm_down();
-        until_whole(&mut world);
-    }
-    let whole_after_ms = world.now - calm_at;
+        world.hold(Err(format!("invariant 8: a core panicked: {text}")));
+        0
+    });
     Report {
         failure: world.failure.take(),
         trace: world.trace.take().unwrap_or_default(),
         events: world.events,
+        counts: world.counts,
         plans: world.plans,
         writes: world.client.acknowledged.len(),
         whole_after_ms,
     }
+}
+
+/// Runs both phases; returns the duration of the second one.
+fn carry_out(world: &mut World, steps: u64) -> u64 {
+    for _ in 0..steps {
+        world.run_until(world.now + STEP_MS);
+        if world.failure.is_some() {
+            return 0;
+        }
+        world.supervise();
+        world.disturb();
+    }
+    let calm_at = world.now;
+    world.calm_down();
+    until_whole(world);
+    world.now - calm_at
 }
 
 fn until_whole(world: &mut World) {
@@ -102,7 +103,7 @@ fn until_whole(world: &mut World) {
         if world.failure.is_some() {
             return;
         }
-        world.pursue();
+        world.supervise();
         let look = whole(world);
         match look {
             Ok(()) => {
@@ -126,7 +127,7 @@ fn until_whole(world: &mut World) {
         )));
         return;
     }
-    let policy = afterwards::check_policy(&world.hosts, world.wall());
+    let policy = afterwards::check_policy(&world.hosts, |node| world.wall(node));
     world.hold(policy.map_err(|why| format!("invariant 6: {why}")));
     for (node, host) in &world.hosts {
         let Some(life) = &host.core else { continue };
@@ -142,7 +143,11 @@ fn whole(world: &World) -> Result<(), String> {
     if !world.client.is_content() {
         return Err("what was asked of the cluster is not done".to_owned());
     }
-    afterwards::check(&world.hosts, |host| {
-        world.clocks(host.core.as_ref().map_or(world.now, |core| core.began))
+    if world.schedule.faults_end_at > world.now || !world.agents.is_empty() {
+        return Err("a fault or a fence agent has not ended".to_owned());
+    }
+    afterwards::check(&world.hosts, |node| {
+        let daemon = world.hosts.get(&node).and_then(|host| host.core.as_ref());
+        world.clocks(node, daemon.map_or(world.now, |daemon| daemon.began))
     })
 }

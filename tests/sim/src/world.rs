@@ -3,24 +3,25 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crmd::core::Now;
+use lrmd::core::{Outcome, Token};
 use membership::core::GroupConf;
 use membership::core::beat::Heartbeat;
 use model::group::LinkId;
-use model::{
-    AgentAction, BootId, ExecutorCommand, ExecutorReport, Incarnation, Monotonic, NodeId, WallTime,
-};
+use model::{ExecutorCommand, ExecutorReport, Incarnation, Monotonic, NodeId, WallTime};
 use node::core::Input;
 use node::core::message::PeerMessage;
-use stonithd::core::AgentCall;
 
 use crate::chance::Chance;
-use crate::client::Client;
-use crate::disk::Disk;
+use crate::client::{Client, Wish};
+use crate::counts::Counts;
+use crate::devices::AgentRun;
 use crate::host::{Call, Host};
+use crate::invariants::healthy_node::Causes;
 use crate::invariants::one_dc::Terms;
-use crate::network::Wire;
+use crate::network::{Directions, Wire};
 use crate::protection::Protection;
-use crate::setting::{Fencing, Setting, WRONG_DEVICE};
+use crate::setting::{Fencing, Setting};
+use crate::step::Step;
 
 /// The wall clock at the beginning: 2026-01-01.
 const EPOCH_MS: i64 = 1_767_225_600_000;
@@ -117,15 +118,68 @@ pub(crate) enum Happening {
         node: NodeId,
         process: u64,
     },
-    /// A fence device acts on a node, asked by another's agent.
-    Strike {
+    /// The executor learns that an agent's process has ended.
+    Exited {
         node: NodeId,
-        by: NodeId,
         life: u64,
-        run: u64,
-        /// The device acts on somebody else's host instead.
-        misses: bool,
+        token: Token,
+        outcome: Box<Outcome>,
     },
+    /// The device of a fence agent acts.
+    DeviceActs {
+        agent: u64,
+    },
+    FenceAgentEnds {
+        agent: u64,
+        succeeds: bool,
+    },
+    SbdTick {
+        node: NodeId,
+        boots: u64,
+    },
+    /// The watchdog resets its host, unless it was fed since.
+    WatchdogExpires {
+        node: NodeId,
+    },
+    /// The heartbeat thread checks whether the loop is stuck.
+    LoopChecked {
+        node: NodeId,
+        life: u64,
+    },
+    /// A node daemon that leaves tells its heartbeat thread.
+    LeaveGroup {
+        node: NodeId,
+        life: u64,
+    },
+    /// A node daemon has left the group.
+    Left {
+        node: NodeId,
+        life: u64,
+    },
+    SecondFault {
+        node: NodeId,
+        step: Step,
+    },
+    /// A cut of the network ends.
+    Mend(Directions),
+    /// Messages get through again.
+    Unmute(Directions),
+    StopsWork {
+        node: NodeId,
+    },
+    /// The operator wants something done, and asks until it is done.
+    Wished(Wish),
+}
+
+/// The state that decides when the next fault comes.
+#[derive(Debug, Default)]
+pub(crate) struct Schedule {
+    /// The step that triggers a second fault.
+    pub(crate) trigger: Option<Step>,
+    /// The time at which all faults with a known end have ended.
+    pub(crate) faults_end_at: u64,
+    /// The start of the time in which the cluster has been idle and complete.
+    pub(crate) idle_since: Option<u64>,
 }
 
 /// See the module.
@@ -145,6 +199,14 @@ pub struct World {
     pub(crate) wires: BTreeMap<(NodeId, NodeId), Wire>,
     /// Which directions carry nothing.
     pub(crate) cut: BTreeSet<(NodeId, NodeId)>,
+    /// The directions that carry only heartbeats.
+    pub(crate) muted: BTreeSet<(NodeId, NodeId)>,
+    /// The fence agents that run.
+    pub(crate) agents: BTreeMap<u64, AgentRun>,
+    pub(crate) devices_fail_until: u64,
+    pub(crate) schedule: Schedule,
+    pub(crate) causes: Causes,
+    pub(crate) counts: Counts,
     pub(crate) client: Client,
     pub(crate) terms: Terms,
     pub(crate) failure: Option<String>,
@@ -161,27 +223,10 @@ impl World {
     pub fn new(seed: u64, removed: Option<Protection>, trace: bool) -> Self {
         let mut chance = Chance::new(seed);
         let setting = Setting::draw(&mut chance);
-        let host = || Host {
-            powered: false,
-            boot: BootId(0),
-            boots: 0,
-            disk: Disk::default(),
-            marked: true,
-            incarnation: 0,
-            last_view: 0,
-            core: None,
-            executor: None,
-            executor_lives: 0,
-            active: BTreeSet::new(),
-            lost_with: BTreeSet::new(),
-            processes: BTreeMap::new(),
-            calls: BTreeMap::new(),
-            started: BTreeMap::new(),
-        };
+        let host = || Host::new(setting.fencing != Fencing::Storage);
         let ids: Vec<NodeId> = (1..=setting.nodes).map(NodeId).collect();
         let mut world = Self {
             conf: setting.group_conf(),
-            setting,
             now: 0,
             chance,
             calm: false,
@@ -189,8 +234,15 @@ impl World {
             queue: BTreeMap::new(),
             numbers: 0,
             hosts: ids.iter().map(|id| (*id, host())).collect(),
+            setting,
             wires: BTreeMap::new(),
             cut: BTreeSet::new(),
+            muted: BTreeSet::new(),
+            agents: BTreeMap::new(),
+            devices_fail_until: 0,
+            schedule: Schedule::default(),
+            causes: Causes::at_first_start(&ids),
+            counts: Counts::default(),
             client: Client::default(),
             terms: Terms::default(),
             failure: None,
@@ -244,13 +296,20 @@ impl World {
         self.queue.insert((at, at, number), happening);
     }
 
-    pub(crate) fn wall(&self) -> WallTime {
-        WallTime(EPOCH_MS) + self.now
+    /// Reads the wall clock of a host.
+    pub(crate) fn wall(&self, node: NodeId) -> WallTime {
+        let offset_ms = self.hosts.get(&node).map_or(0, |host| host.clock_offset_ms);
+        WallTime(EPOCH_MS + offset_ms) + self.now
     }
 
-    /// Both clocks as a node daemon that began then reads them.
-    pub(crate) fn clocks(&self, began: u64) -> Now {
-        Now { monotonic: Monotonic(self.now - began), wall: self.wall() }
+    /// Reads both clocks of a node daemon that started at `began`.
+    pub(crate) fn clocks(&self, node: NodeId, began: u64) -> Now {
+        Now { monotonic: Monotonic(self.now - began), wall: self.wall(node) }
+    }
+
+    /// Returns `true` while agents, devices and the scheduler fail at random.
+    pub(crate) fn has_random_failures(&self) -> bool {
+        self.setting.random_failures && !self.calm
     }
 
     pub(crate) fn host(&mut self, node: NodeId) -> &mut Host {
@@ -305,18 +364,35 @@ impl World {
             Happening::ExecutorWake { node, life } => self.executor_wake(node, life),
             Happening::Acts { node, process } => self.agent_acts(node, process),
             Happening::Ends { node, process } => self.agent_ends(node, process),
-            Happening::Strike { node, by, life, run, misses } => {
-                self.strike(node, misses, (by, life, run));
+            Happening::Exited { node, life, token, outcome } => {
+                self.agent_exited(node, life, token, *outcome);
             }
+            Happening::DeviceActs { agent } => self.device_acts(agent),
+            Happening::FenceAgentEnds { agent, succeeds } => {
+                let result = if succeeds { Ok("done".into()) } else { Err("timed out".into()) };
+                self.end_fence_agent(agent, result);
+            }
+            Happening::SbdTick { node, boots } => self.sbd_ticks(node, boots),
+            Happening::WatchdogExpires { node } => self.watchdog_expires(node),
+            Happening::LoopChecked { node, life } => self.check_loop(node, life),
+            Happening::LeaveGroup { node, life } => self.leave_group(node, life),
+            Happening::Left { node, life } => self.stop_cluster(node, life),
+            Happening::SecondFault { node, step } => self.second_fault(node, step),
+            Happening::Mend(directions) => self.mend(&directions),
+            Happening::Unmute(directions) => self.unmute(&directions),
+            Happening::StopsWork { node } => self.host(node).stops_fail = false,
+            Happening::Wished(wish) => self.client.insist_on(wish),
         }
     }
 
     /// Queues again what is for a process that stands still.
     fn put_off(&mut self, due: u64, number: u64, happening: Happening) -> Option<Happening> {
         let until = match &happening {
-            Happening::GroupWake { node, .. } | Happening::Heard { to: node, .. } => {
-                self.hosts.get(node)?.core.as_ref()?.frozen_until
-            }
+            Happening::GroupWake { node, .. }
+            | Happening::Heard { to: node, .. }
+            | Happening::LoopChecked { node, .. }
+            | Happening::LeaveGroup { node, .. }
+            | Happening::Left { node, .. } => self.hosts.get(node)?.core.as_ref()?.frozen_until,
             Happening::DaemonTick { node, .. }
             | Happening::Input { node, .. }
             | Happening::Said { to: node, .. }
@@ -324,125 +400,18 @@ impl World {
                 let core = self.hosts.get(node)?.core.as_ref()?;
                 core.frozen_until.max(core.stalled_until)
             }
-            Happening::ToExecutor { node, .. } | Happening::ExecutorWake { node, .. } => {
+            Happening::ToExecutor { node, .. }
+            | Happening::ExecutorWake { node, .. }
+            | Happening::Exited { node, .. } => {
                 self.hosts.get(node)?.executor.as_ref()?.frozen_until
             }
-            Happening::PowerOn { .. }
-            | Happening::StartDaemon { .. }
-            | Happening::StartExecutor { .. }
-            | Happening::DiskDone { .. }
-            | Happening::Dial { .. }
-            | Happening::GiveUp { .. }
-            | Happening::DialExecutor { .. }
-            | Happening::Acts { .. }
-            | Happening::Ends { .. }
-            | Happening::Strike { .. } => 0,
+            _ => 0,
         };
         if until > self.now {
             self.queue.insert((until, due, number), happening);
             return None;
         }
         Some(happening)
-    }
-
-    /// Switches a host on.
-    pub(crate) fn power_on(&mut self, node: NodeId) {
-        if self.host(node).powered {
-            return;
-        }
-        let keeps = self.removed == Some(Protection::BootId) && self.host(node).boots > 0;
-        let boot = BootId(self.chance.id());
-        let host = self.host(node);
-        host.powered = true;
-        host.boots += 1;
-        if !keeps {
-            host.boot = boot;
-        }
-        let boots = host.boots;
-        self.note(|| format!("n{node} power on"));
-        let (executor, core) = (self.chance.between(20, 100), self.chance.between(30, 300));
-        self.after(executor, Happening::StartExecutor { node, boots });
-        self.after(core, Happening::StartDaemon { node, boots });
-    }
-
-    /// Takes the power from a host: everything on it is gone but what its disk holds for certain.
-    pub(crate) fn power_off(&mut self, node: NodeId, why: &str) {
-        if !self.host(node).powered {
-            return;
-        }
-        self.note(|| format!("n{node} power off: {why}"));
-        self.end_daemon(node);
-        let mut chance = self.chance.clone();
-        let host = self.host(node);
-        host.powered = false;
-        host.executor = None;
-        let starting = host.processes.values().filter(|p| p.operation.action == AgentAction::Start);
-        let starting: Vec<_> = starting.map(|p| p.operation.resource.clone()).collect();
-        host.lost_with.append(&mut host.active);
-        host.lost_with.extend(starting);
-        host.processes.clear();
-        host.calls.clear();
-        host.started.clear();
-        host.disk.power_lost(&mut chance);
-        self.chance = chance;
-        self.break_wires_of(node);
-    }
-
-    /// Kills the executor; what runs under runners goes on.
-    pub(crate) fn kill_executor(&mut self, node: NodeId, back_after: u64) {
-        let host = self.host(node);
-        if host.executor.take().is_none() {
-            return;
-        }
-        let boots = host.boots;
-        host.processes.retain(|_, process| {
-            process.watcher = None;
-            process.has_runner()
-        });
-        let link = host.core.as_mut().and_then(|core| core.executor_link.take());
-        self.note(|| format!("n{node} executor killed, back after {back_after} ms"));
-        self.after(back_after, Happening::StartExecutor { node, boots });
-        if link.is_some() {
-            self.dial_executor_later(node);
-        }
-    }
-
-    /// A fence agent is started, and its device takes a while.
-    pub(crate) fn use_fence_device(&mut self, by: NodeId, life: u64, run: u64, call: &AgentCall) {
-        let target = call.parameters.iter().find(|(name, _)| name == "nodename");
-        let name = target.map(|(_, name)| name.clone()).unwrap_or_default();
-        self.note(|| format!("n{by} wants {name} fenced"));
-        let number = name.trim_start_matches('n').parse().unwrap_or(0);
-        let after = self.chance.between(50, 1_500);
-        let misses = call.device == WRONG_DEVICE;
-        self.after(after, Happening::Strike { node: NodeId(number), by, life, run, misses });
-    }
-
-    /// A fence device acts.
-    fn strike(&mut self, node: NodeId, misses: bool, (by, life, run): (NodeId, u64, u64)) {
-        let works = self.calm || self.chance.permille(850);
-        let reliable = self.setting.fencing == Fencing::Reliable;
-        let lies = self.removed == Some(Protection::Proof);
-        let result = if reliable && works {
-            if misses {
-                self.host(node).lost_with.clear();
-            } else if !lies {
-                self.power_off(node, "fenced");
-                self.host(node).lost_with.clear();
-                let back = self.chance.between(800, 3_000);
-                self.after(back, Happening::PowerOn { node });
-            }
-            self.note(|| format!("n{node} is confirmed off, says the device to n{by}"));
-            Ok("off".to_owned())
-        } else {
-            self.note(|| format!("n{node} could not be fenced, says the device to n{by}"));
-            Err("it failed".to_owned())
-        };
-        let input = Input::FenceAgentEnded { run, result };
-        // the word of it may take longer than the node needs to come back
-        let most = if self.chance.permille(300) { 6_000 } else { 20 };
-        let after = self.chance.below(most);
-        self.after(after, Happening::Input { node: by, life, input: Box::new(input) });
     }
 
     /// Returns the finished or running operation under a call of a former incarnation.

@@ -2,7 +2,7 @@
 //! the letter, and the invariants notice when a protection is missing. Many more seeds:
 //! `cargo run --release --bin sim -- --seeds 2000 --steps 1000`.
 
-use sim::{Order, Protection, run};
+use sim::{Counts, Order, Protection, run};
 
 fn order(seed: u64, steps: u64) -> Order {
     Order { seed, steps, removed: None, trace: false }
@@ -10,13 +10,16 @@ fn order(seed: u64, steps: u64) -> Order {
 
 #[test]
 fn some_clusters_are_safe_under_faults_and_whole_after_them() {
+    let mut counts = Counts::default();
     for seed in 1..=40 {
         let report = run(order(seed, 400));
         assert_eq!(
             report.failure, None,
             "cargo run --release --bin sim -- --seed {seed} --steps 400 --trace"
         );
+        counts += report.counts;
     }
+    assert_eq!(counts.zeros(), [""; 0], "{counts}");
 }
 
 #[test]

@@ -11,16 +11,33 @@ use node::core::NodeCore;
 use crate::host::Host;
 use crate::setting::RESOURCES;
 
+/// Returns `true` if all nodes are in one view, follow one DC, and that DC has nothing to do.
+pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>) -> bool {
+    let daemon = |node: &NodeId| hosts.get(node)?.core.as_ref().map(|life| &life.core);
+    let Some(dc) = hosts.keys().next().and_then(daemon).and_then(NodeCore::dc) else {
+        return false;
+    };
+    let Some(leader) = daemon(&dc) else { return false };
+    let follows = |core: &NodeCore| core.dc() == Some(dc) && core.view() == leader.view();
+    leader.controller().duty() == Duty::Dc
+        && leader.controller().is_idle()
+        && hosts.iter().all(|(node, host)| leader.view().has_boot(*node, host.boot))
+        && hosts.keys().all(|node| daemon(node).is_some_and(follows))
+}
+
 /// Says why the cluster is not whole yet.
 pub(crate) fn check(
     hosts: &BTreeMap<NodeId, Host>,
-    now: impl Fn(&Host) -> Now,
+    now: impl Fn(NodeId) -> Now,
 ) -> Result<(), String> {
     let mut cores: Vec<(NodeId, &NodeCore)> = Vec::new();
     for (id, host) in hosts {
         let Some(life) = &host.core else { return Err(format!("n{id} has no node daemon")) };
         if host.executor.is_none() {
             return Err(format!("n{id} has no executor"));
+        }
+        if life.core.is_leaving() || host.hang.is_some() {
+            return Err(format!("n{id} is leaving or hangs"));
         }
         if let Some(reason) = life.core.log_stopped() {
             return Err(format!("n{id} takes no part in the log: {reason}"));
@@ -41,6 +58,10 @@ pub(crate) fn check(
         .collect();
     let [dc] = leading.as_slice() else { return Err(format!("DCs: {leading:?}")) };
     let Some((_, leader)) = cores.iter().find(|(id, _)| id == dc) else { return Ok(()) };
+    if !leader.controller().is_idle() {
+        return Err(format!("the DC is not idle; it waits for: {:?}", leader.waiting(now(*dc))));
+    }
+    check_resources(hosts)?;
     for (id, core) in &cores {
         if core.dc() != Some(*dc) {
             return Err(format!("n{id} takes {:?} for the DC", core.dc()));
@@ -58,10 +79,11 @@ pub(crate) fn check(
             ));
         }
     }
-    if !leader.controller().is_idle() {
-        let host = hosts.get(dc).map(&now).unwrap_or_default();
-        return Err(format!("the DC is not idle; it waits for: {:?}", leader.waiting(host)));
-    }
+    Ok(())
+}
+
+/// Checks that each resource is active on exactly one node, and has the storage there.
+pub(crate) fn check_resources(hosts: &BTreeMap<NodeId, Host>) -> Result<(), String> {
     for name in RESOURCES {
         let resource = ResourceId::from(name);
         let at: Vec<NodeId> = hosts
@@ -72,6 +94,9 @@ pub(crate) fn check(
         if at.len() != 1 {
             return Err(format!("{name} is active on {} nodes", at.len()));
         }
+        if let Some(node) = at.iter().find(|node| hosts.get(node).is_some_and(|h| !h.has_storage)) {
+            return Err(format!("{name} is active on n{node}, which has no storage"));
+        }
     }
     Ok(())
 }
@@ -79,14 +104,14 @@ pub(crate) fn check(
 /// Checks that the policy wants nothing changed: the document the DC has leads to an empty plan.
 pub(crate) fn check_policy(
     hosts: &BTreeMap<NodeId, Host>,
-    now: model::WallTime,
+    now: impl Fn(NodeId) -> model::WallTime,
 ) -> Result<(), String> {
     let document = hosts
         .values()
         .filter_map(|host| host.core.as_ref())
         .find(|life| life.core.controller().duty() == Duty::Dc)
-        .map(|life| life.core.document());
-    let Some(document) = document else { return Err("there is no DC".to_owned()) };
+        .map(|life| (life.core.document(), now(life.core.settings().me)));
+    let Some((document, now)) = document else { return Err("there is no DC".to_owned()) };
     let plan = crate::scheduler::plan(&document, now)?;
     let wanted: Vec<String> = plan
         .graph

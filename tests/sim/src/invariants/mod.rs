@@ -1,7 +1,15 @@
-//! What must hold, a file each; ARCHITECTURE.md lists them.
+//! The invariants, one file each. ARCHITECTURE.md lists them.
+//!
+//! Invariant 8, that no core panics, is checked by [`run`](crate::run::run).
 
 pub(crate) mod afterwards;
+pub(crate) mod deadlines;
+pub(crate) mod healthy_node;
+pub(crate) mod judges;
 pub(crate) mod kept_writes;
+pub(crate) mod no_quorum;
 pub(crate) mod one_dc;
 pub(crate) mod one_place;
+pub(crate) mod restarts;
 pub(crate) mod safe_start;
+pub(crate) mod unfencing;

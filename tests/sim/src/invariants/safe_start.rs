@@ -1,8 +1,11 @@
 //! Invariant 2: no start is issued while the resource may be active on a node that is neither
 //! stopped nor confirmed fenced.
 //!
-//! Checked when a DC gives the command, not when the executor gets it. With
-//! `stonith-enabled=false` a node that lost its power counts as stopped, as it is.
+//! Checked when a DC gives the command, not when the executor gets it. It also covers a node that has
+//! left in order with running resources.
+//!
+//! Exemptions: a node that is cut off from the storage is fenced. With `stonith-enabled=false` or
+//! with watchdogs only, no device confirms anything, so a node counts as stopped once it is off.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +26,7 @@ pub(crate) fn check(
         return Ok(());
     }
     let resource = &operation.resource;
-    for (there, host) in hosts.iter().filter(|(id, _)| **id != target) {
+    for (there, host) in hosts.iter().filter(|(id, host)| **id != target && host.has_storage) {
         if host.may_have(resource) {
             return Err(format!(
                 "invariant 2: a start of {resource} is sent to n{target} while it may be active on \
@@ -32,7 +35,8 @@ pub(crate) fn check(
         }
         // nobody can know that a lost node is off, unless it was fenced or has come back
         let came_back = host.powered && view.has_boot(*there, host.boot);
-        if fencing != Fencing::Off && !came_back && host.lost_with.contains(resource) {
+        let has_device = !matches!(fencing, Fencing::Disabled | Fencing::Watchdog);
+        if has_device && !came_back && host.lost_with.contains(resource) {
             return Err(format!(
                 "invariant 2: a start of {resource} is sent to n{target}, and n{there} was lost \
                  with it and is not confirmed off"

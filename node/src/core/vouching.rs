@@ -1,0 +1,144 @@
+//! Decides what the node daemon tells sbd about this node, and what it promises the other nodes.
+
+use std::time::Duration;
+
+use membership::heartbeat::Silence;
+use model::{NodeId, View};
+use sbd::core::ClusterState;
+use sbd::report;
+use stonithd::core::{Guard, Record, State};
+
+use super::interface::Input;
+use super::node_core::NodeCore;
+
+/// Several reports fit into the shortest time of a watchdog.
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// After a longer standstill the others may have given this node up, and it hears of that only now.
+const STANDSTILL: Duration = Duration::from_secs(1);
+
+/// What came in during a standstill has been read after this time. It says nothing of the present.
+const SETTLING: Duration = Duration::from_millis(200);
+
+/// A view that may be outdated by [`STANDSTILL`], and the end of a host: what is in memory is written to the
+/// disks for up to a second before the reset.
+const ALLOWANCE_MS: u64 = 2_500;
+
+/// Produces the reports for sbd. All times count from the start of the node daemon.
+#[derive(Debug, Default)]
+pub struct Voucher {
+    /// The time of the last report.
+    told: Option<Duration>,
+    /// The end of the last standstill.
+    woke: Duration,
+}
+
+impl Voucher {
+    /// Returns `true` if it is time for [`Self::report`].
+    pub fn is_due(&self, now: Duration) -> bool {
+        self.told.is_none_or(|told| now.saturating_sub(told) >= PAUSE)
+    }
+
+    /// Returns the state of this node, or `None` if its view may be outdated. With `two_node`, each half
+    /// of a pair has quorum alone.
+    pub fn report(
+        &mut self,
+        now: Duration,
+        core: &NodeCore,
+        two_node: bool,
+        heard: Option<Silence>,
+    ) -> Option<ClusterState> {
+        if self.told.is_some_and(|told| now.saturating_sub(told) >= STANDSTILL) {
+            self.woke = now;
+        }
+        self.told = Some(now);
+        let (view, me) = (core.view(), core.settings().me);
+        let may_be_split = two_node && !core.is_rightly_alone();
+        is_current(view.number, heard?, now.saturating_sub(self.woke))
+            .then(|| state(view, me, may_be_split, &core.fencer().records()))
+    }
+}
+
+/// Returns the input that tells the other nodes how long this host lives without them.
+pub fn promise(guard: report::Guard, token_ms: u64) -> Input {
+    match guard {
+        report::Guard::Disks => Input::Guarded { watchdog_ms: 0, ends_after_ms: Guard::NEVER },
+        report::Guard::Watchdog { seconds, delay_seconds } => {
+            let watchdog_ms = u64::from(seconds) * 1_000;
+            let delay_ms = u64::from(delay_seconds) * 1_000;
+            let ends_after_ms = watchdog_ms + delay_ms + 2 * token_ms + ALLOWANCE_MS;
+            Input::Guarded { watchdog_ms, ends_after_ms }
+        }
+    }
+}
+
+/// Tells whether a view still holds: its members were heard lately, and so many of them after the last
+/// standstill that the others cannot have gone on without this node.
+fn is_current(view: u64, heard: Silence, awake: Duration) -> bool {
+    let longest = Duration::from_millis(heard.token_ms) + STANDSTILL;
+    heard.view == view
+        && Duration::from_millis(heard.all_ms) <= longest
+        && Duration::from_millis(heard.majority_ms) <= awake.saturating_sub(SETTLING)
+}
+
+/// `may_be_split`: without the other members this node has quorum, and so may they.
+fn state(view: &View, me: NodeId, may_be_split: bool, fencings: &[&Record]) -> ClusterState {
+    let boot = view.members.get(&me).map(|member| member.boot);
+    let is_for_us = |record: &&&Record| {
+        let request = &record.request;
+        record.state == State::Pending
+            && request.action.ends_boot()
+            && request.target.node == Some(me)
+            && request.target.boot == boot
+    };
+    if let Some(record) = fencings.iter().find(is_for_us) {
+        return ClusterState::Lost(format!("{} has this node fenced", record.origin));
+    }
+    if !view.quorate {
+        return ClusterState::Lost("this node has no quorum".to_owned());
+    }
+    if may_be_split && view.members.len() < 2 {
+        return ClusterState::Lost("the other node of the pair is lost".to_owned());
+    }
+    ClusterState::Whole
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn heard(majority_ms: u64, all_ms: u64) -> Silence {
+        Silence { view: 7, token_ms: 1_000, majority_ms, all_ms }
+    }
+
+    #[test]
+    fn a_node_that_stood_still_is_vouched_for_as_soon_as_it_has_heard_the_others_again() {
+        let is_current = |heard, awake_ms| is_current(7, heard, Duration::from_millis(awake_ms));
+        assert!(is_current(heard(100, 100), 60_000));
+        let why = "they were heard before the standstill, or read late";
+        assert!(!is_current(heard(100, 100), 250), "{why}");
+        assert!(is_current(heard(100, 100), 300));
+        assert!(is_current(heard(100, 900), 300), "a member may have died meanwhile");
+        assert!(!is_current(Silence { view: 8, ..heard(100, 100) }, 60_000), "another view holds");
+        let why = "only its own lateness keeps it from losing one";
+        assert!(!is_current(heard(100, 2_001), 60_000), "{why}");
+    }
+
+    #[test]
+    fn a_node_lives_on_while_a_dead_member_has_not_had_its_token() {
+        let raised = Silence { token_ms: 10_000, ..heard(100, 6_000) };
+        assert!(is_current(7, raised, Duration::from_secs(60)));
+        assert!(is_current(7, raised, Duration::from_secs(1)), "it stood still for a moment");
+        assert!(!is_current(7, heard(100, 6_000), Duration::from_secs(60)));
+    }
+
+    #[test]
+    fn a_node_is_vouched_for_while_it_has_quorum_and_is_no_half_of_a_pair() {
+        let view = |quorate| View { quorate, ..View::default() };
+        let is_whole =
+            |view: &View, split| state(view, NodeId(1), split, &[]) == ClusterState::Whole;
+        assert!(is_whole(&view(true), false));
+        assert!(!is_whole(&view(true), true));
+        assert!(!is_whole(&view(false), false));
+    }
+}

@@ -1,0 +1,154 @@
+//! Fence agents and the devices behind them.
+//!
+//! A device acts some time after its agent has started, on whichever boot of the target is there
+//! at that moment. The agent reports later, sometimes after the target has booted again.
+
+use model::NodeId;
+use node::core::Input;
+use stonithd::core::AgentCall;
+
+use crate::devices::{AgentRun, Device};
+use crate::invariants::unfencing;
+use crate::protection::Protection;
+use crate::step::Step;
+use crate::watchdog::MSGWAIT_MS;
+use crate::world::{Happening, World};
+
+/// The longest time until a device gives the storage back. It is below the token, because nobody
+/// can recall the request of a node that is paused or lost.
+const UNFENCE_MS: u64 = 400;
+
+/// The longest time from the action of a device until its agent ends.
+const LATE_REPORT_MS: u64 = 5_000;
+
+impl World {
+    /// Starts a fence agent.
+    pub(crate) fn run_fence_agent(&mut self, by: NodeId, life: u64, run: u64, call: &AgentCall) {
+        let parameter = |name: &str| {
+            call.parameters.iter().rfind(|(key, _)| key == name).map(|(_, value)| value.as_str())
+        };
+        let devices = Device::all_of(self.setting.fencing);
+        let device = devices.iter().copied().find(|device| device.id() == call.device);
+        let target = parameter("plug").and_then(|plug| plug.strip_prefix('n')?.parse().ok());
+        let (Some(device), Some(target)) = (device, target.map(NodeId)) else {
+            return self.hold(Err(format!("n{by} runs a fence agent without an outlet: {call:?}")));
+        };
+        self.note(|| format!("n{by} runs {} '{}' for n{target}", call.device, call.action));
+        let switches_on = call.action == "on";
+        let unfences = switches_on && device == Device::Storage;
+        let deadline = self.now + call.timeout_ms;
+        let agent = self.number();
+        self.agents
+            .insert(agent, AgentRun { by, life, run, device, target, switches_on, deadline });
+        let longest = if unfences { UNFENCE_MS } else { self.setting.device_ms };
+        let after = self.chance.between(50, longest).min(call.timeout_ms);
+        self.after(after, Happening::DeviceActs { agent });
+        if unfences {
+            self.reach(Step::Unfencing, by, target);
+        } else if !switches_on {
+            self.reach(Step::AgentRunning, by, target);
+            let outcome = self.causes.check_judge(by, target, "has a device fence");
+            self.hold(outcome);
+        }
+    }
+
+    /// Kills a fence agent. If its device has not acted yet, it does not act.
+    pub(crate) fn stop_fence_agent(&mut self, by: NodeId, life: u64, run: u64) {
+        let is_meant = |agent: &AgentRun| (agent.by, agent.life, agent.run) == (by, life, run);
+        if let Some((agent, _)) = self.agents.iter().find(|(_, agent)| is_meant(agent)) {
+            self.end_fence_agent(*agent, Err("it was stopped".to_owned()));
+        }
+    }
+
+    /// Lets a device act. It does so even if the node that asked is gone by now.
+    pub(crate) fn device_acts(&mut self, number: u64) {
+        let Some(agent) = self.agents.get(&number).copied() else { return };
+        let may_fail = self.has_random_failures();
+        let fails = match agent.device {
+            Device::Broken => true,
+            Device::Unreliable => self.chance.permille(600),
+            Device::SbdDisk if !self.reaches_sbd_disk(agent.by) => true,
+            _ => (may_fail && self.chance.permille(150)) || self.devices_fail_until > self.now,
+        };
+        if fails {
+            self.causes.note_fault();
+            return self.end_fence_agent(number, Err("the device does not respond".to_owned()));
+        }
+        if agent.switches_on {
+            self.switch_on(agent);
+        } else {
+            self.switch_off(agent);
+        }
+        let late_ms = if self.chance.permille(200) { LATE_REPORT_MS } else { 20 };
+        let wait_ms = if agent.device == Device::SbdDisk { MSGWAIT_MS } else { 0 };
+        let ends = (self.now + self.chance.below(late_ms)).min(agent.deadline);
+        let ends = ends.max(self.now + wait_ms);
+        // an agent can fail after its device has acted
+        let succeeds = ends <= agent.deadline && !(may_fail && self.chance.permille(30));
+        if !succeeds {
+            self.causes.note_fault();
+        }
+        self.at(ends.min(agent.deadline), Happening::FenceAgentEnds { agent: number, succeeds });
+    }
+
+    fn switch_off(&mut self, AgentRun { device, target, .. }: AgentRun) {
+        if self.removed == Some(Protection::Proof) {
+            return;
+        }
+        match device {
+            Device::Power | Device::Unreliable => {
+                self.count_fencing(target);
+                self.reset(target, "fenced");
+            }
+            Device::SupplyA | Device::SupplyB => {
+                let supplies = &mut self.host(target).supplies_off;
+                if !supplies.insert(device) || supplies.len() < 2 {
+                    return;
+                }
+                self.count_fencing(target);
+                self.power_off(target, "both supplies are off");
+            }
+            Device::Storage => {
+                if std::mem::take(&mut self.host(target).has_storage) {
+                    self.note(|| format!("n{target} is cut off from the storage"));
+                    self.host(target).cut_off_at = Some(self.now);
+                    self.count_fencing(target);
+                }
+            }
+            Device::SbdDisk => self.host(target).sbd.has_mail = true,
+            Device::WrongOutlet | Device::Broken => {}
+        }
+        self.host(target).lost_with.clear();
+    }
+
+    fn switch_on(&mut self, AgentRun { device, target, .. }: AgentRun) {
+        if device == Device::Storage {
+            let outcome = unfencing::check(target, self.host(target));
+            self.hold(outcome);
+            self.note(|| format!("n{target} has the storage"));
+            let host = self.host(target);
+            host.has_storage = true;
+            self.counts.unfencings += u64::from(self.host(target).cut_off_at.take().is_some());
+        } else if self.host(target).supplies_off.remove(&device) {
+            self.boot_later(target);
+        }
+    }
+
+    /// Counts a fencing of `node`, and checks that it has a cause.
+    pub(crate) fn count_fencing(&mut self, node: NodeId) {
+        self.counts.fencings += 1;
+        let outcome = self.causes.check_fencing(node);
+        self.hold(outcome);
+    }
+
+    /// Reports the end of a fence agent to the daemon that started it.
+    pub(crate) fn end_fence_agent(&mut self, number: u64, result: Result<String, String>) {
+        let Some(AgentRun { by, life, run, device, target, .. }) = self.agents.remove(&number)
+        else {
+            return;
+        };
+        self.note(|| format!("n{by} hears from {} about n{target}: {result:?}", device.id()));
+        let input = Box::new(Input::FenceAgentEnded { run, result });
+        self.after(0, Happening::Input { node: by, life, input });
+    }
+}

@@ -1,0 +1,42 @@
+//! Invariant 11: a node that was itself paused or isolated does not judge the others.
+//!
+//! Such a node must not run a fence agent against a node that no fault has touched. Nor may it form a
+//! view with quorum that excludes such a node.
+//!
+//! Exemption: views of a pair are not checked. Each node has quorum alone there, so a node that wakes
+//! may have a view of its own until the two merge.
+
+use model::{NodeId, View};
+
+use super::healthy_node::{Causes, Harm};
+
+impl Causes {
+    /// Checks a measure of `judge` against `accused`.
+    pub(crate) fn check_judge(
+        &self,
+        judge: NodeId,
+        accused: NodeId,
+        measure: &str,
+    ) -> Result<(), String> {
+        if self.has(judge, Harm::Absence) && !self.is_touched(accused) {
+            return Err(format!(
+                "invariant 11: n{judge} was paused or isolated and {measure} the healthy n{accused}"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Checks a view of `judge` that no longer contains `lost`.
+    pub(crate) fn check_view(
+        &self,
+        judge: NodeId,
+        view: &View,
+        lost: NodeId,
+    ) -> Result<(), String> {
+        let has_left = self.has(lost, Harm::Slight);
+        if !view.quorate || view.members.len() < 2 || has_left {
+            return Ok(());
+        }
+        self.check_judge(judge, lost, "forms a view with quorum without")
+    }
+}

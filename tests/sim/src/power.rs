@@ -1,0 +1,121 @@
+//! Boots, resets and power losses of hosts, and the start and the orderly stop of their cluster.
+
+use membership::core::Event;
+use model::{AgentAction, Authority, BootId, NodeId};
+use sbd::core::ClusterState;
+
+use crate::host::Hang;
+use crate::protection::Protection;
+use crate::world::{Happening, World};
+
+/// A node daemon that leaves waits so long for the other nodes to notice.
+const LEAVE_MS: u64 = 1_000;
+
+/// The interval at which a node daemon that has left tries to tell sbd.
+const TELL_SBD_MS: u64 = 50;
+
+impl World {
+    /// Boots a host, unless it runs or its power supplies are off.
+    pub(crate) fn power_on(&mut self, node: NodeId) {
+        if self.host(node).powered || self.host(node).supplies_off.len() == 2 {
+            return;
+        }
+        let keeps_id = self.removed == Some(Protection::BootId) && self.host(node).boots > 0;
+        let (boot, now) = (BootId(self.chance.id()), self.now);
+        let host = self.host(node);
+        host.powered = true;
+        host.switched_at = now;
+        host.boots += 1;
+        if !keeps_id {
+            host.boot = boot;
+        }
+        let boots = host.boots;
+        self.note(|| format!("n{node} power on"));
+        if self.setting.fencing.has_sbd() {
+            self.after(10, Happening::SbdTick { node, boots });
+        } else {
+            self.start_cluster(node, 0);
+        }
+    }
+
+    /// Starts the executor and the node daemon after `delay_ms`.
+    pub(crate) fn start_cluster(&mut self, node: NodeId, delay_ms: u64) {
+        let boots = self.host(node).boots;
+        let (executor, daemon) = (self.chance.between(20, 100), self.chance.between(30, 300));
+        self.after(delay_ms + executor, Happening::StartExecutor { node, boots });
+        self.after(delay_ms + daemon, Happening::StartDaemon { node, boots });
+    }
+
+    pub(crate) fn boot_later(&mut self, node: NodeId) {
+        let after = self.chance.between(800, 3_000);
+        self.after(after, Happening::PowerOn { node });
+    }
+
+    /// Switches a host off and on again.
+    pub(crate) fn reset(&mut self, node: NodeId, why: &str) {
+        self.power_off(node, why);
+        self.boot_later(node);
+    }
+
+    /// Takes the power from a host. Only the synced part of its disk is certain to remain.
+    pub(crate) fn power_off(&mut self, node: NodeId, why: &str) {
+        if !self.host(node).powered {
+            return;
+        }
+        self.note(|| format!("n{node} power off: {why}"));
+        // the executor must not react to the end of the node daemon
+        self.host(node).executor = None;
+        self.end_daemon(node);
+        let (now, mut chance) = (self.now, self.chance.clone());
+        let host = self.host(node);
+        host.powered = false;
+        host.switched_at = now;
+        let processes = std::mem::take(&mut host.processes).into_values();
+        let starts = processes.filter(|process| process.operation.action == AgentAction::Start);
+        host.lost_with.extend(starts.map(|process| process.operation.resource.clone()));
+        host.lost_with.append(&mut host.active);
+        host.calls.clear();
+        host.started.clear();
+        host.stops_fail = false;
+        host.failed_stops.clear();
+        host.highest = Authority::default();
+        host.sbd.power_off();
+        host.disk.power_lost(&mut chance);
+        if let Some((Hang::Messages, _)) = host.hang.take() {
+            self.unmute(&self.connections_of(node));
+        }
+        self.chance = chance;
+    }
+
+    /// Ends the loop of a node daemon that may leave, and tells the other nodes.
+    pub(crate) fn leave(&mut self, node: NodeId, life: u64, in_order: bool) {
+        self.note(|| format!("n{node} leaves, in order: {in_order}"));
+        if !in_order {
+            self.causes.touch(node);
+        }
+        let Some(daemon) = self.daemon_of(node, life) else { return };
+        daemon.left_in_order = Some(in_order);
+        // its last messages go out first
+        self.after(20, Happening::LeaveGroup { node, life });
+        self.after(LEAVE_MS, Happening::Left { node, life });
+    }
+
+    pub(crate) fn leave_group(&mut self, node: NodeId, life: u64) {
+        if self.daemon_of(node, life).is_some() {
+            self.group_event(node, Event::LeaveRequested);
+        }
+    }
+
+    /// Stops the daemons of a node that has left. The operator starts them again later.
+    pub(crate) fn stop_cluster(&mut self, node: NodeId, life: u64) {
+        let Some(daemon) = self.daemon_of(node, life) else { return };
+        let must_tell_sbd = daemon.left_in_order == Some(true) && self.setting.fencing.has_sbd();
+        if must_tell_sbd && !self.report_to_sbd(node, ClusterState::Left) {
+            return self.after(TELL_SBD_MS, Happening::Left { node, life });
+        }
+        self.end_daemon(node);
+        self.end_executor(node);
+        let delay_ms = self.chance.between(500, 8_000);
+        self.start_cluster(node, delay_ms);
+    }
+}

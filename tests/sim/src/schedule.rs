@@ -1,0 +1,132 @@
+//! Decides when faults come: at random, after the cluster has settled, or at a step of a recovery.
+
+use model::NodeId;
+
+use crate::invariants::{afterwards, deadlines, no_quorum};
+use crate::setting::{Fencing, Pace};
+use crate::step::{STEPS, Step};
+use crate::world::{Happening, World};
+
+/// The cluster has settled when it has been idle and complete for so long.
+const SETTLED_MS: u64 = 400;
+
+/// The time after which the operator repairs a host that the cluster has left off or cut off.
+const OPERATOR_MS: u64 = 15_000;
+
+impl World {
+    /// Injects a fault if one is due, and lets users make requests.
+    pub(crate) fn disturb(&mut self) {
+        let node = self.any_node();
+        let has_settled = self.look_for_settling();
+        if self.chance.permille(15) {
+            self.write(node);
+        }
+        let is_due = match self.setting.pace {
+            Pace::Random { permille } => self.chance.permille(permille),
+            Pace::Episodes => has_settled,
+        };
+        if !is_due {
+            return;
+        }
+        if self.chance.permille(600) {
+            let count = STEPS.len() - usize::from(self.setting.fencing != Fencing::Storage);
+            self.schedule.trigger = self.chance.pick(&STEPS[..count]).copied();
+        }
+        self.inject_any(node);
+    }
+
+    /// Notes that `actor` has reached a step in the recovery of `subject`. The step may trigger a
+    /// second fault on one of them or on any node.
+    pub(crate) fn reach(&mut self, step: Step, actor: NodeId, subject: NodeId) {
+        if self.calm || self.schedule.trigger.take_if(|trigger| *trigger == step).is_none() {
+            return;
+        }
+        let any = self.any_node();
+        let node = self.chance.weighted(&[(2, actor), (2, subject), (1, any)]);
+        let longest = self.chance.weighted(&[(1, 1), (1, 30), (1, 300)]);
+        let after = self.chance.below(longest);
+        self.after(after, Happening::SecondFault { node, step });
+    }
+
+    pub(crate) fn second_fault(&mut self, node: NodeId, step: Step) {
+        if !self.calm {
+            self.note(|| format!("a second fault follows {step:?}"));
+            self.counts.second_faults += 1;
+            self.inject_any(node);
+        }
+    }
+
+    /// Returns `true` if the cluster has recovered from all faults. They then excuse no fencing.
+    fn look_for_settling(&mut self) -> bool {
+        let is_idle = self.schedule.faults_end_at <= self.now
+            && self.client.is_content()
+            && self.agents.is_empty()
+            && self.hosts.values().all(|host| host.is_undisturbed(self.setting.fencing))
+            && afterwards::is_idle(&self.hosts);
+        if !is_idle {
+            self.schedule.idle_since = None;
+            return false;
+        }
+        if self.now - *self.schedule.idle_since.get_or_insert(self.now) < SETTLED_MS {
+            return false;
+        }
+        self.schedule.trigger = None;
+        let all_run = afterwards::check_resources(&self.hosts).is_ok();
+        if self.causes.settle(all_run && !self.setting.random_failures) {
+            self.note(|| "the cluster has settled".to_owned());
+        }
+        true
+    }
+
+    /// Notes a fault that lasts `ms`.
+    pub(crate) fn lasts(&mut self, ms: u64) -> u64 {
+        self.schedule.idle_since = None;
+        self.schedule.faults_end_at = self.schedule.faults_end_at.max(self.now + ms);
+        self.now + ms
+    }
+
+    /// Checks the invariants that limit a duration, and does the operator's work.
+    pub(crate) fn supervise(&mut self) {
+        self.pursue();
+        let outcome = deadlines::check(&self.hosts, self.now, self.schedule.faults_end_at);
+        self.hold(outcome);
+        if self.setting.no_quorum_policy == "stop" && self.causes.lets_resources_stop() {
+            let outcome = no_quorum::check(&self.hosts, self.now, self.causes.last_fault_at());
+            self.hold(outcome);
+        }
+        if self.agents.is_empty() {
+            for node in self.ids() {
+                self.repair(node);
+            }
+        }
+    }
+
+    /// Does the two things that docs/fencing.md leaves to the operator: switches on a host whose
+    /// `on` has failed, and reboots a host that stays cut off from the storage.
+    fn repair(&mut self, node: NodeId) {
+        let now = self.now;
+        let host = self.host(node);
+        let is_overdue = |since: u64| now - since.max(host.switched_at) >= OPERATOR_MS;
+        if host.powered && host.cut_off_at.is_some_and(is_overdue) && host.needs_reboot() {
+            self.causes.touch(node);
+            self.reset(node, "the operator reboots it");
+        } else if !host.powered && is_overdue(0) {
+            host.supplies_off.clear();
+            self.power_on(node);
+        }
+    }
+
+    /// Ends the faults. A hang without an end remains: the cluster must deal with it.
+    pub(crate) fn calm_down(&mut self) {
+        self.note(|| "calm".to_owned());
+        self.calm = true;
+        let cuts: Vec<_> = self.cut.iter().copied().collect();
+        self.mend(&cuts);
+        for node in self.ids() {
+            let host = self.host(node);
+            host.disk.slow = (0, 0);
+            host.stops_fail = false;
+        }
+        self.wish_all_well();
+    }
+}

@@ -1,0 +1,149 @@
+//! sbd on each host: the shipped core, the watchdog that it feeds, and its mailbox on a shared disk.
+//!
+//! The watchdog is hardware. It keeps running while the processes of its host are paused.
+
+use std::time::Duration;
+
+use membership::heartbeat::Silence;
+use model::{Monotonic, NodeId};
+use node::core::vouching;
+use sbd::core::{ClusterState, Effect, Event, Guard};
+use sbd::layout::{Message, Timeouts};
+use sbd::report;
+use sbd::settings::{Ending, TimeoutAction};
+
+use crate::host::Sbd;
+use crate::setting::{Fencing, TOKEN_MS};
+use crate::world::{Happening, World};
+
+const TIMEOUTS: Timeouts = Timeouts { watchdog: 3, allocate: 2, interval: 1, msgwait: 6 };
+
+const WATCHDOG_MS: u64 = TIMEOUTS.watchdog as u64 * 1_000;
+
+/// The time after which a message in a mailbox has had its effect.
+pub(crate) const MSGWAIT_MS: u64 = TIMEOUTS.msgwait as u64 * 1_000;
+
+/// The interval at which sbd is told the time and reads its mailbox.
+const TICK_MS: u64 = 500;
+
+impl World {
+    pub(crate) fn reaches_sbd_disk(&mut self, node: NodeId) -> bool {
+        self.host(node).sbd.disk_lost_until <= self.now
+    }
+
+    /// Kills the daemon. It starts again with its next tick, and the watchdog keeps running.
+    pub(crate) fn kill_sbd(&mut self, node: NodeId) {
+        self.host(node).sbd.guard = None;
+    }
+
+    /// Starts the daemon if it does not run, lets it read its disk, and tells it the time.
+    pub(crate) fn sbd_ticks(&mut self, node: NodeId, boots: u64) {
+        if !self.host(node).is_in_boot(boots) {
+            return;
+        }
+        self.after(TICK_MS, Happening::SbdTick { node, boots });
+        let (now, has_disk) = (self.now, self.setting.fencing == Fencing::SbdDisk);
+        let sbd = &mut self.host(node).sbd;
+        if sbd.frozen_until > now {
+            return;
+        }
+        if sbd.guard.is_none() {
+            let action = TimeoutAction { ending: Ending::Reboot, flush: false };
+            let resumed = sbd.is_relied_on.then_some(Monotonic(now));
+            sbd.guard = Some(Guard::new(has_disk.into(), TIMEOUTS.watchdog, action, resumed));
+        }
+        let event = if has_disk { read_mailbox(sbd, now) } else { Event::Tick };
+        self.tell_sbd(node, event);
+    }
+
+    /// Resets the host if its watchdog was not fed in time.
+    pub(crate) fn watchdog_expires(&mut self, node: NodeId) {
+        if Some(self.now) == self.host(node).sbd.expires_at {
+            self.reset_by_sbd(node, "its watchdog has expired");
+        }
+    }
+
+    /// Lets the node daemon report to sbd and announce its watchdog, as its I/O layer does.
+    pub(crate) fn vouch(&mut self, node: NodeId, life: u64) {
+        let (now, two_node) = (self.now, self.setting.is_two_node());
+        let Some(daemon) = self.daemon_of(node, life) else { return };
+        let uptime = Duration::from_millis(now - daemon.began);
+        if !daemon.voucher.is_due(uptime) {
+            return;
+        }
+        let heard = Silence::of(&daemon.group.status(Monotonic(now - daemon.began)), 0);
+        let state = daemon.voucher.report(uptime, &daemon.core, two_node, heard);
+        let must_promise =
+            daemon.core.view().members.contains_key(&node) && !daemon.core.fencer().is_guarded();
+        if let Some(state) = state {
+            self.report_to_sbd(node, state);
+        }
+        if must_promise && self.host(node).sbd.is_relied_on {
+            let guard = match self.setting.fencing {
+                Fencing::SbdDisk => report::Guard::Disks,
+                _ => report::Guard::Watchdog { seconds: TIMEOUTS.watchdog, delay_seconds: 0 },
+            };
+            self.input(node, life, vouching::promise(guard, TOKEN_MS));
+        }
+    }
+
+    /// Sends a report of the node daemon to sbd; returns `true` if sbd has received it.
+    pub(crate) fn report_to_sbd(&mut self, node: NodeId, state: ClusterState) -> bool {
+        let now = self.now;
+        let sbd = &self.host(node).sbd;
+        let listens = sbd.guard.is_some() && sbd.frozen_until <= now;
+        if listens {
+            self.tell_sbd(node, Event::Cluster { at: Monotonic(now), state });
+        }
+        listens
+    }
+
+    fn tell_sbd(&mut self, node: NodeId, event: Event) {
+        let (now, mut effects) = (self.now, Vec::new());
+        let Some(guard) = &mut self.host(node).sbd.guard else { return };
+        guard.handle(Monotonic(now), event, &mut effects);
+        for effect in effects {
+            match effect {
+                Effect::Arm { .. } => {
+                    // the cluster of a host starts when sbd is ready
+                    if self.host(node).sbd.expires_at.is_none() {
+                        self.start_cluster(node, 0);
+                    }
+                    self.feed_watchdog(node);
+                }
+                Effect::Feed => self.feed_watchdog(node),
+                Effect::Rely(relies) => self.host(node).sbd.is_relied_on = relies,
+                Effect::End { why, .. } => return self.reset_by_sbd(node, &why),
+                Effect::Stop { .. } => unreachable!("nobody tells sbd to stop"),
+                Effect::Warn(text) => self.note(|| format!("n{node} sbd warns: {text}")),
+            }
+        }
+    }
+
+    fn feed_watchdog(&mut self, node: NodeId) {
+        self.host(node).sbd.expires_at = Some(self.now + WATCHDOG_MS);
+        self.after(WATCHDOG_MS, Happening::WatchdogExpires { node });
+    }
+
+    fn reset_by_sbd(&mut self, node: NodeId, why: &str) {
+        self.note(|| format!("n{node} is reset by sbd: {why}"));
+        if self.setting.fencing == Fencing::Watchdog {
+            self.causes.excuse_lost_quorum(node, self.hosts.len());
+        }
+        self.count_fencing(node);
+        self.reset(node, "sbd");
+    }
+}
+
+fn read_mailbox(sbd: &mut Sbd, now: u64) -> Event {
+    if sbd.disk_lost_until > now {
+        return Event::DiskLost { disk: 0, why: "input/output error".to_owned() };
+    }
+    if !std::mem::replace(&mut sbd.has_cleared_mailbox, true) {
+        sbd.has_mail = false;
+    }
+    if sbd.has_mail {
+        return Event::Told { message: Message::Reset, sender: "a fence agent".to_owned() };
+    }
+    Event::DiskRead { disk: 0, at: Monotonic(now), timeouts: TIMEOUTS }
+}
