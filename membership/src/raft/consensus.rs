@@ -593,8 +593,11 @@ impl Consensus {
 
     /// Returns who votes; in a joint configuration, all of both.
     pub fn voters(&self) -> BTreeSet<NodeId> {
-        let voters = self.voters_now();
-        node_ids(voters.voters.iter().chain(&voters.outgoing))
+        // asked for each input of the node daemon, so it avoids the copies of `voters_now`
+        match &self.raw {
+            Some(raw) => raw.raft.prs().conf().voters().ids().iter().filter_map(node_id).collect(),
+            None => node_ids(self.last_voters.voters.iter().chain(&self.last_voters.outgoing)),
+        }
     }
 
     /// Returns who receives the log without a vote.

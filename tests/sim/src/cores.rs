@@ -22,10 +22,10 @@ use crate::step::Step;
 use crate::world::{Happening, World};
 
 /// The interval of the loop's ticks for [`BUSY_MS`] after any work.
-const BUSY_TICK_MS: u64 = 20;
+const BUSY_TICK_MS: u64 = 25;
 
-/// The interval of the loop's ticks otherwise.
-const IDLE_TICK_MS: u64 = 50;
+/// The interval of the loop's ticks otherwise. The log takes 100 ms for a standstill.
+const IDLE_TICK_MS: u64 = 75;
 
 const BUSY_MS: u64 = 300;
 

@@ -68,6 +68,11 @@ impl World {
             Device::Broken => true,
             Device::Unreliable => self.chance.permille(600),
             Device::SbdDisk if !self.reaches_sbd_disk(agent.by) => true,
+            // As with SCSI reservations, a node that is cut off cannot cut off another one. Otherwise
+            // both nodes of a pair could confirm each other off and keep running.
+            Device::Storage if !agent.switches_on && self.host(agent.by).cut_off_at.is_some() => {
+                true
+            }
             _ => (may_fail && self.chance.permille(150)) || self.devices_fail_until > self.now,
         };
         if fails {
@@ -115,7 +120,10 @@ impl World {
                     self.count_fencing(target);
                 }
             }
-            Device::SbdDisk => self.host(target).sbd.has_mail = true,
+            Device::SbdDisk => {
+                self.host(target).sbd.has_mail = true;
+                return;
+            }
             Device::WrongOutlet | Device::Broken => {}
         }
         self.host(target).lost_with.clear();
@@ -147,6 +155,10 @@ impl World {
         else {
             return;
         };
+        if device == Device::SbdDisk && result.is_ok() {
+            // the target has had `msgwait` to reset itself
+            self.host(target).lost_with.clear();
+        }
         self.note(|| format!("n{by} hears from {} about n{target}: {result:?}", device.id()));
         let input = Box::new(Input::FenceAgentEnded { run, result });
         self.after(0, Happening::Input { node: by, life, input });

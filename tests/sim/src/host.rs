@@ -220,16 +220,14 @@ impl Host {
             && self.processes.values().all(is_harmless)
     }
 
-    /// Returns `true` if only a reboot can make this host safe to unfence.
-    pub(crate) fn needs_reboot(&self) -> bool {
-        self.hang.is_some() || !self.failed_stops.is_empty()
-    }
-
     /// Returns the time until which the host was at work on its resources, or unable to work.
     pub(crate) fn busy_until(&self) -> u64 {
         let (Some(daemon), Some(executor)) = (&self.core, &self.executor) else { return u64::MAX };
         let is_busy = |process: &Process| process.has_runner() || process.is_faulty;
-        if self.needs_reboot() || self.processes.values().any(is_busy) {
+        if self.hang.is_some()
+            || !self.failed_stops.is_empty()
+            || self.processes.values().any(is_busy)
+        {
             return u64::MAX;
         }
         self.changed_at

@@ -11,14 +11,14 @@ use crate::world::{Happening, World};
 const SETTLED_MS: u64 = 400;
 
 /// The time after which the operator repairs a host that the cluster has left off or cut off.
-const OPERATOR_MS: u64 = 15_000;
+const OPERATOR_MS: u64 = 12_000;
 
 impl World {
     /// Injects a fault if one is due, and lets users make requests.
     pub(crate) fn disturb(&mut self) {
         let node = self.any_node();
         let has_settled = self.look_for_settling();
-        if self.chance.permille(15) {
+        if self.chance.permille(8) {
             self.write(node);
         }
         let is_due = match self.setting.pace {
@@ -107,7 +107,7 @@ impl World {
         let now = self.now;
         let host = self.host(node);
         let is_overdue = |since: u64| now - since.max(host.switched_at) >= OPERATOR_MS;
-        if host.powered && host.cut_off_at.is_some_and(is_overdue) && host.needs_reboot() {
+        if host.powered && host.cut_off_at.is_some_and(is_overdue) {
             self.causes.touch(node);
             self.reset(node, "the operator reboots it");
         } else if !host.powered && is_overdue(0) {

@@ -39,6 +39,9 @@ pub(crate) fn check(
         if life.core.is_leaving() || host.hang.is_some() {
             return Err(format!("n{id} is leaving or hangs"));
         }
+        if !host.has_storage {
+            return Err(format!("n{id} has no storage"));
+        }
         if let Some(reason) = life.core.log_stopped() {
             return Err(format!("n{id} takes no part in the log: {reason}"));
         }
@@ -82,7 +85,7 @@ pub(crate) fn check(
     Ok(())
 }
 
-/// Checks that each resource is active on exactly one node, and has the storage there.
+/// Checks that each resource is active on exactly one node.
 pub(crate) fn check_resources(hosts: &BTreeMap<NodeId, Host>) -> Result<(), String> {
     for name in RESOURCES {
         let resource = ResourceId::from(name);
@@ -93,9 +96,6 @@ pub(crate) fn check_resources(hosts: &BTreeMap<NodeId, Host>) -> Result<(), Stri
             .collect();
         if at.len() != 1 {
             return Err(format!("{name} is active on {} nodes", at.len()));
-        }
-        if let Some(node) = at.iter().find(|node| hosts.get(node).is_some_and(|h| !h.has_storage)) {
-            return Err(format!("{name} is active on n{node}, which has no storage"));
         }
     }
     Ok(())
