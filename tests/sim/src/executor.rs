@@ -28,6 +28,8 @@ impl World {
             return;
         }
         host.executor_lives += 1;
+        // a new executor must remember the term, but not the sequence within it
+        host.highest.sequence = 0;
         let life = host.executor_lives;
         let settings = Settings {
             boot: host.boot,
