@@ -93,6 +93,7 @@ impl World {
         });
         self.note(|| format!("n{node} node daemon {life} starts"));
         self.carry_out(node, life, false, first);
+        self.inherit_fence_agents(node, life);
         self.group_event(node, Event::Tick { late_ms: 0 });
         self.after(BUSY_TICK_MS, Happening::DaemonTick { node, life });
         self.after(1, Happening::DialExecutor { node, life });
@@ -268,6 +269,9 @@ impl World {
         if self.daemon_of(node, life).is_none_or(|daemon| daemon.left_in_order.is_some()) {
             return;
         }
+        if let Input::FenceAgentEnded { run, .. } = &input {
+            self.host(node).fence_runs.remove(run);
+        }
         if let Input::View(view) = &input {
             self.observe_view(node, life, view);
         }
@@ -333,8 +337,8 @@ impl World {
                     let after = self.chance.between(1, 300);
                     self.after(after, Happening::Input { node, life, input });
                 }
-                Output::RunFenceAgent { run, call } => self.run_fence_agent(node, life, run, &call),
-                Output::StopFenceAgent { run } => self.stop_fence_agent(node, life, run),
+                Output::RunFenceAgent { run, call } => self.run_fence_agent(node, run, &call),
+                Output::StopFenceAgent { run } => self.stop_fence_agent(node, run),
                 Output::Journal(entry) => {
                     self.note(|| format!("n{node} journal: {:?}", entry.what));
                     if let What::Fenced { node: name, .. } = &entry.what {

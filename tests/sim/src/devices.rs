@@ -59,8 +59,8 @@ impl Device {
 pub(crate) struct AgentRun {
     /// The node whose daemon started it.
     pub(crate) by: NodeId,
-    /// The incarnation of that daemon.
-    pub(crate) life: u64,
+    /// The number of that node's boot. The agent outlives the daemon, but not the boot.
+    pub(crate) boots: u64,
     /// The daemon's number for it.
     pub(crate) run: u64,
     pub(crate) device: Device,

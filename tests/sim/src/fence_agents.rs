@@ -8,6 +8,7 @@ use node::core::Input;
 use stonithd::core::AgentCall;
 
 use crate::devices::{AgentRun, Device};
+use crate::host::FenceRun;
 use crate::invariants::unfencing;
 use crate::protection::Protection;
 use crate::step::Step;
@@ -23,7 +24,7 @@ const LATE_REPORT_MS: u64 = 5_000;
 
 impl World {
     /// Starts a fence agent.
-    pub(crate) fn run_fence_agent(&mut self, by: NodeId, life: u64, run: u64, call: &AgentCall) {
+    pub(crate) fn run_fence_agent(&mut self, by: NodeId, run: u64, call: &AgentCall) {
         let parameter = |name: &str| {
             call.parameters.iter().rfind(|(key, _)| key == name).map(|(_, value)| value.as_str())
         };
@@ -38,8 +39,12 @@ impl World {
         let unfences = switches_on && device == Device::Storage;
         let deadline = self.now + call.timeout_ms;
         let agent = self.number();
+        let host = self.host(by);
+        let boots = host.boots;
+        host.fence_runs
+            .extend(call.origin.clone().map(|origin| (run, FenceRun { origin, result: None })));
         self.agents
-            .insert(agent, AgentRun { by, life, run, device, target, switches_on, deadline });
+            .insert(agent, AgentRun { by, boots, run, device, target, switches_on, deadline });
         let longest = if unfences { UNFENCE_MS } else { self.setting.device_ms };
         let after = self.chance.between(50, longest).min(call.timeout_ms);
         self.after(after, Happening::DeviceActs { agent });
@@ -53,8 +58,9 @@ impl World {
     }
 
     /// Kills a fence agent. If its device has not acted yet, it does not act.
-    pub(crate) fn stop_fence_agent(&mut self, by: NodeId, life: u64, run: u64) {
-        let is_meant = |agent: &AgentRun| (agent.by, agent.life, agent.run) == (by, life, run);
+    pub(crate) fn stop_fence_agent(&mut self, by: NodeId, run: u64) {
+        let boots = self.host(by).boots;
+        let is_meant = |agent: &AgentRun| (agent.by, agent.boots, agent.run) == (by, boots, run);
         if let Some((agent, _)) = self.agents.iter().find(|(_, agent)| is_meant(agent)) {
             self.end_fence_agent(*agent, Err("it was stopped".to_owned()));
         }
@@ -149,9 +155,9 @@ impl World {
         self.hold(outcome);
     }
 
-    /// Reports the end of a fence agent to the daemon that started it.
+    /// Reports the end of a fence agent to the node daemon of its host.
     pub(crate) fn end_fence_agent(&mut self, number: u64, result: Result<String, String>) {
-        let Some(AgentRun { by, life, run, device, target, .. }) = self.agents.remove(&number)
+        let Some(AgentRun { by, boots, run, device, target, .. }) = self.agents.remove(&number)
         else {
             return;
         };
@@ -160,7 +166,26 @@ impl World {
             self.host(target).lost_with.clear();
         }
         self.note(|| format!("n{by} hears from {} about n{target}: {result:?}", device.id()));
+        let host = self.host(by);
+        if !host.is_in_boot(boots) {
+            return;
+        }
+        if let Some(kept) = host.fence_runs.get_mut(&run) {
+            kept.result = Some(result.clone());
+        }
+        let Some(life) = host.core.as_ref().map(|daemon| daemon.life) else { return };
         let input = Box::new(Input::FenceAgentEnded { run, result });
         self.after(0, Happening::Input { node: by, life, input });
+    }
+
+    /// Tells a new node daemon about the fence agents of earlier ones.
+    pub(crate) fn inherit_fence_agents(&mut self, node: NodeId, life: u64) {
+        let runs = self.host(node).fence_runs.clone();
+        for (run, FenceRun { origin, result }) in runs {
+            let ended = result.map(|result| Input::FenceAgentEnded { run, result });
+            for input in [Input::FenceAgentInherited { run, origin }].into_iter().chain(ended) {
+                self.after(0, Happening::Input { node, life, input: Box::new(input) });
+            }
+        }
     }
 }

@@ -9,6 +9,7 @@ use model::{AgentAction, Authority, BootId, Incarnation, NodeId, Operation, Reso
 use node::core::NodeCore;
 use node::core::vouching::Voucher;
 use sbd::core::Guard;
+use stonithd::core::CallOrigin;
 
 use crate::devices::Device;
 use crate::disk::Disk;
@@ -59,6 +60,8 @@ pub(crate) struct Host {
     pub(crate) processes: BTreeMap<u64, Process>,
     /// What runners have finished and nobody has discarded: `/run/systole/ops`.
     pub(crate) calls: BTreeMap<i64, Call>,
+    /// `/run/systole/fence-runs`, by the number of the run.
+    pub(crate) fence_runs: BTreeMap<u64, FenceRun>,
     /// `/run/systole/started`.
     pub(crate) started: BTreeMap<ResourceId, Started>,
 }
@@ -140,6 +143,13 @@ pub(crate) struct ExecutorLife {
     pub(crate) link: Option<u64>,
 }
 
+/// A fence agent whose result no node daemon has taken yet.
+#[derive(Clone, Debug)]
+pub(crate) struct FenceRun {
+    pub(crate) origin: CallOrigin,
+    pub(crate) result: Option<Result<String, String>>,
+}
+
 /// An agent at work.
 #[derive(Clone, Debug)]
 pub(crate) struct Process {
@@ -198,6 +208,7 @@ impl Host {
             lost_with: BTreeSet::new(),
             processes: BTreeMap::new(),
             calls: BTreeMap::new(),
+            fence_runs: BTreeMap::new(),
             started: BTreeMap::new(),
         }
     }

@@ -75,6 +75,7 @@ impl World {
         host.lost_with.extend(starts.map(|process| process.operation.resource.clone()));
         host.lost_with.append(&mut host.active);
         host.calls.clear();
+        host.fence_runs.clear();
         host.started.clear();
         host.stops_fail = false;
         host.failed_stops.clear();
