@@ -101,13 +101,15 @@ impl World {
         }
     }
 
-    /// Does the two things that docs/fencing.md leaves to the operator: switches on a host whose
-    /// `on` has failed, and reboots a host that stays cut off from the storage.
+    /// Does the work that the cluster leaves to the operator: switches on a host whose `on` has failed,
+    /// and reboots a host that stays cut off from the storage or that hangs without resources.
     fn repair(&mut self, node: NodeId) {
         let now = self.now;
         let host = self.host(node);
         let is_overdue = |since: u64| now - since.max(host.switched_at) >= OPERATOR_MS;
-        if host.powered && host.cut_off_at.is_some_and(is_overdue) {
+        let hangs_empty = host.active.is_empty()
+            && host.hang.is_some_and(|(_, since)| now - since >= deadlines::EMPTY_NODE_MS);
+        if hangs_empty || (host.powered && host.cut_off_at.is_some_and(is_overdue)) {
             self.causes.touch(node);
             self.reset(node, "the operator reboots it");
         } else if !host.powered && is_overdue(0) {

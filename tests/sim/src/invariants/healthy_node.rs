@@ -79,9 +79,8 @@ impl Causes {
 
     /// Touches `node` if faults on other nodes may have cost it the quorum.
     pub(crate) fn excuse_lost_quorum(&mut self, node: NodeId, nodes: usize) {
-        let harmed =
-            self.harms.iter().filter(|(_, harm)| matches!(harm, Harm::Slight | Harm::Restart));
-        let mut away: BTreeSet<NodeId> = harmed.map(|(node, _)| *node).collect();
+        let harmed = self.harms.iter().map(|(node, _)| *node);
+        let mut away: BTreeSet<NodeId> = harmed.filter(|node| self.is_touched(*node)).collect();
         away.extend(&self.touched);
         if 2 * away.len() >= nodes {
             self.touch(node);
