@@ -8,6 +8,7 @@ mod known;
 mod problem;
 mod settings;
 mod text;
+mod token;
 mod users;
 
 pub use document::{Document, Item, Section, Setting};
@@ -17,4 +18,5 @@ pub use settings::{
     NodeEntry, QuorumSettings, TieBreaker, TotemSettings, Transport, load,
 };
 pub use text::decode;
+pub use token::{ShortToken, TOKEN_MS_MIN, TOKEN_MS_SAFE};
 pub use users::admitted;

@@ -8,6 +8,7 @@ use model::{NodeId, NodeName};
 use super::document::{Document, Section};
 use super::known;
 use super::problem::{ConfError, Problem, Severity};
+use super::token::{ShortToken, TOKEN_MS_MIN, TOKEN_MS_SAFE};
 
 /// Nodes a cluster may have: one heartbeat names them all. corosync's knet ends there, too.
 pub const NODES_MAX: usize = 32;
@@ -17,9 +18,6 @@ pub const LINKS_MAX: u8 = 8;
 
 /// UDP port of the first link when no `mcastport` is given; link N uses this plus N, as knet does.
 pub const MCAST_PORT_DEFAULT: u16 = 5405;
-
-/// The shortest token in milliseconds: heartbeats go out this often.
-const TOKEN_MS_MIN: u64 = 100;
 
 /// corosync's `last_man_standing_window` in milliseconds.
 const LAST_MAN_STANDING_WINDOW_MS: u64 = 10_000;
@@ -227,11 +225,13 @@ impl Conf {
     }
 
     /// Returns the token that holds: the file's with its coefficient, else `default_ms` as it is.
+    /// A token that cannot work is replaced by a safe one.
     ///
     /// The coefficient is corosync's way to make room for a token that travels; heartbeats need
     /// none, so it counts only where the file asks for it.
     pub fn token_ms(&self, default_ms: u64) -> u64 {
         let base = self.totem.token_ms.unwrap_or(default_ms);
+        let base = if base < TOKEN_MS_MIN { TOKEN_MS_SAFE } else { base };
         let beyond_two = u64::try_from(self.nodes.len().saturating_sub(2)).unwrap_or(0);
         base + self.totem.token_coefficient_ms.unwrap_or(0).saturating_mul(beyond_two)
     }
@@ -361,16 +361,11 @@ fn read_totem(document: &Document, problems: &mut Vec<Problem>) -> TotemSettings
     // corosync takes 0 for "not given"
     let token_ms = number(totem, "token").filter(|ms| *ms != 0);
     let token_line = totem.and_then(|totem| totem.setting("token")).map(|token| token.line);
-    match token_ms {
-        Some(ms @ ..TOKEN_MS_MIN) => problems.push(Problem::error(
-            token_line,
-            format!("token is {ms} ms, but must be at least {TOKEN_MS_MIN}; 1000 is safe"),
-        )),
-        Some(ms @ TOKEN_MS_MIN..400) => problems.push(Problem::warning(
-            token_line,
-            format!("token is {ms} ms, which three lost heartbeats exceed; 1000 is safer"),
-        )),
-        Some(_) | None => {}
+    if let Some(token @ ShortToken::Unusable(_)) = token_ms.and_then(ShortToken::of) {
+        let remedy = ShortToken::remedy();
+        let text =
+            format!("{token}. The node daemon uses {TOKEN_MS_SAFE} ms instead; run '{remedy}'");
+        problems.push(Problem::warning(token_line, text));
     }
     let mut interfaces = BTreeMap::new();
     for section in totem.into_iter().flat_map(|totem| totem.sections("interface")) {

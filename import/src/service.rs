@@ -2,6 +2,8 @@
 
 use std::net::IpAddr;
 
+use corosync_conf::{ShortToken, TOKEN_MS_SAFE};
+
 use crate::plan::{Command, Kind, Place, Plan};
 
 /// How often a resource is looked at that nobody looked at before.
@@ -181,11 +183,27 @@ pub(crate) fn stays(id: &str, stickiness: u32, plan: &mut Plan) {
     plan.run(command.option("resource-stickiness", stickiness.to_string()));
 }
 
+/// Returns the token to use for a time of the old files, and reports a short one.
+fn usable_token(ms: u64, place: &Place, plan: &mut Plan) -> u64 {
+    match ShortToken::of(ms) {
+        None => ms,
+        Some(token @ ShortToken::Risky(_)) => {
+            plan.say(Kind::Differs, place, token.to_string());
+            ms
+        }
+        Some(token @ ShortToken::Unusable(_)) => {
+            plan.say(Kind::Differs, place, format!("{token}. The cluster gets {TOKEN_MS_SAFE} ms"));
+            TOKEN_MS_SAFE
+        }
+    }
+}
+
 /// Forms a cluster of nodes with their addresses, if these are known.
 pub(crate) fn form_cluster(
     name: &str,
     nodes: &[(String, Vec<String>)],
     token_ms: Option<u64>,
+    place: &Place,
     plan: &mut Plan,
 ) {
     let names = nodes.iter().map(|(name, _)| name);
@@ -197,7 +215,7 @@ pub(crate) fn form_cluster(
             setup = setup.option("addr", address);
         }
     }
-    if let Some(token) = token_ms {
+    if let Some(token) = token_ms.map(|ms| usable_token(ms, place, plan)) {
         setup = setup.word("totem").option("token", token.to_string());
     }
     plan.run(setup);
@@ -233,8 +251,16 @@ pub(crate) fn duration(ms: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{agent, milliseconds, prefix};
+    use super::{agent, milliseconds, prefix, usable_token};
     use crate::plan::{Facts, Place, Plan};
+
+    #[test]
+    fn a_short_token_is_reported_and_one_that_cannot_work_is_replaced() {
+        let mut plan = Plan::new(&Facts::default());
+        let tokens = [100, 300, 1_000].map(|ms| usable_token(ms, &Place::default(), &mut plan));
+        assert_eq!(tokens, [1_000, 300, 1_000]);
+        assert_eq!(plan.remarks.len(), 2);
+    }
 
     #[test]
     fn a_service_has_the_name_that_the_host_knows() {

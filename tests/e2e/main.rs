@@ -8,6 +8,7 @@
 
 #![allow(clippy::type_complexity, reason = "a list of stories is a name and a function each")]
 
+mod absence;
 mod absent_steps;
 mod alerts;
 mod answers;
@@ -89,6 +90,7 @@ fn stories() -> Vec<Story> {
         imported::STORIES,
         shared_disk::STORIES,
         partition::STORIES,
+        absence::STORIES,
         fields::STORIES,
         isolation::STORIES,
         keeping::STORIES,

@@ -116,14 +116,22 @@ fn a_slip_of_the_pen_is_refused_and_a_strange_word_is_kept() {
 }
 
 #[test]
+fn a_token_that_cannot_work_is_replaced_with_a_warning() {
+    for ms in [1, 100, 149] {
+        let conf = read(&file(&format!("token: {ms}\n"), &node(1), ""));
+        assert_eq!(conf.token_ms(3000), 1000);
+        let warning = conf.warnings[0].in_file("corosync.conf");
+        assert!(warning.contains(&format!("a token of {ms} ms cannot work")), "{warning}");
+        assert!(warning.contains("uses 1000 ms instead"), "{warning}");
+    }
+    assert_eq!(read(&file("token: 150\n", &node(1), "")).token_ms(3000), 150);
+}
+
+#[test]
 fn wrong_values_are_refused_with_what_is_right() {
     refused(
         &file("token: abc\n", &node(1), ""),
         "corosync.conf:4: token is 'abc', but must be a whole number from 0 to 4294967295",
-    );
-    refused(
-        &file("token: 50\n", &node(1), ""),
-        "corosync.conf:4: token is 50 ms, but must be at least 100; 1000 is safe",
     );
     refused(
         &file("transport: knt\n", &node(1), ""),

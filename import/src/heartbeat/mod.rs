@@ -91,7 +91,7 @@ fn form_cluster(settings: &HaCf, names: &Names, plan: &mut Plan) {
             plan.say(Kind::Todo, place, text);
         }
     }
-    service::form_cluster(&settings.name, &nodes, settings.deadtime_ms, plan);
+    service::form_cluster(&settings.name, &nodes, settings.deadtime_ms, &settings.place, plan);
 }
 
 fn set_properties(settings: &HaCf, plan: &mut Plan) {

@@ -340,7 +340,7 @@ fn form_cluster(config: &Config, files: &[&File], names: &Names, plan: &mut Plan
         plan.say(Kind::Todo, &place, text);
     }
     // fewer than a second would take a busy node for a lost one
-    let token = token.map(|ms| ms.max(1_000));
+    let token = token.map(|ms| ms.max(corosync_conf::TOKEN_MS_SAFE));
     if nodes.len() < 2 {
         if !plan.facts.has_cluster {
             let token = token.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
@@ -353,5 +353,5 @@ fn form_cluster(config: &Config, files: &[&File], names: &Names, plan: &mut Plan
     if nodes.iter().any(|(_, addresses)| addresses.is_empty()) {
         nodes.iter_mut().for_each(|(_, addresses)| addresses.clear());
     }
-    service::form_cluster("keepalived", &nodes, token, plan);
+    service::form_cluster("keepalived", &nodes, token, &place, plan);
 }

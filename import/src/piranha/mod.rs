@@ -102,7 +102,7 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
         (first.clone(), addresses(primary, "primary_private")),
         (second.clone(), addresses(backup, "backup_private")),
     ];
-    service::form_cluster("piranha", &nodes, token, plan);
+    service::form_cluster("piranha", &nodes, token, place, plan);
     Some(first.clone())
 }
 

@@ -4,12 +4,13 @@
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use super::keepalived::{self, ADDRESS as THEIRS};
 use super::monitors::percent_of_a_core;
 use super::options::Options;
 use super::steps::{PATIENCE, failed, lose_power, until_idle};
 use super::table::Table;
 use crate::cluster::{Cluster, PASSWORD};
-use crate::face::{note, pause};
+use crate::face::pause;
 use crate::hosts::{Host, LabError, io_error, ip, run as run_program};
 use crate::web_client::WebClient;
 use crate::web_server::WebServer;
@@ -17,9 +18,8 @@ use crate::web_server::WebServer;
 /// How many servers are checked unless told.
 const SERVERS: u32 = 2000;
 
-/// Where clients find our director, and where that of keepalived.
+/// Where clients find our director.
 const OURS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
-const THEIRS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 101);
 
 /// The real servers of both.
 const REAL: [Ipv4Addr; 2] = [Ipv4Addr::new(172, 25, 0, 201), Ipv4Addr::new(172, 25, 0, 202)];
@@ -29,13 +29,6 @@ const INTERVAL: Duration = Duration::from_secs(1);
 
 /// The hosts that keepalived runs on, the one that it prefers first.
 const KEEPALIVED: [usize; 2] = [2, 3];
-
-/// Installs what is compared.
-pub(crate) fn install() {
-    if let Err(error) = crate::install::install(&["keepalived"]) {
-        note(&format!("keepalived is not measured: {}", model::with_causes(&error)));
-    }
-}
 
 /// Measures all of it.
 pub(crate) fn run(
@@ -55,12 +48,10 @@ pub(crate) fn run(
     cluster.wait(0, PATIENCE, "a DC", |said| said.stdout.contains(": ser"), "crmadmin -D")?;
     cluster.must(0, "pcs property set stonith-enabled=false")?;
     checks(cluster, options, table)?;
-    let has_keepalived = crate::enter::find_program("keepalived").is_some();
+    let has_keepalived = keepalived::is_installed();
     if has_keepalived {
-        for (host, priority) in KEEPALIVED.into_iter().zip([101, 100]) {
-            let text = configuration(priority, options.token_ms);
-            cluster.lab.hosts()[host].write_file("/etc/keepalived/keepalived.conf", &text)?;
-            start_keepalived(cluster, host)?;
+        for (host, priority) in KEEPALIVED.into_iter().zip(keepalived::PRIORITIES) {
+            keepalived::set_up(cluster, host, &configuration(priority, options.token_ms))?;
         }
     }
     lost_servers(cluster, options, table, has_keepalived)?;
@@ -201,22 +192,14 @@ fn lost_directors(
     if !has_keepalived {
         return Ok(());
     }
-    let home = KEEPALIVED[0];
-    let has_address = |said: &crate::Said| said.stdout.contains(&THEIRS.to_string());
-    cluster.wait(home, PATIENCE, "keepalived's address", has_address, "ip -4 address")?;
-    let outage = lose_power(cluster, THEIRS, home, after)?;
+    let outage = keepalived::outage(cluster, KEEPALIVED[0], after)?;
     table.row("keepalived_address_outage_ms").add_ms(outage);
-    cluster.reboot(home)?;
-    start_keepalived(cluster, home)
+    Ok(())
 }
 
 /// Returns the time between two messages of keepalived: three missing ones are what a token is here.
 fn advertisements(options: &Options) -> Duration {
     Duration::from_millis(options.token_ms.unwrap_or(3000) / 3)
-}
-
-fn start_keepalived(cluster: &Cluster, host: usize) -> Result<(), LabError> {
-    cluster.must(host, "keepalived --vrrp --no-syslog >/dev/null 2>&1").map(drop)
 }
 
 /// Waits until keepalived has called its script for the first server, and returns when that was.

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use super::keepalived;
 use super::options::{Holder, Options};
 use super::steps::{ADDRESS, PATIENCE, failed, lose_power, probe, serve_address, until_idle};
 use super::table::Table;
@@ -39,6 +40,34 @@ pub(super) fn failover(
     }
     for _ in 0..options.runs {
         standby(cluster, observer, table)?;
+    }
+    match options.keepalived_interval {
+        Some(interval) if keepalived::is_installed() => {
+            keepalived_failover(cluster, options, interval, table)
+        }
+        Some(_) | None => Ok(()),
+    }
+}
+
+/// Measures the same outage with keepalived on the first two hosts, after the cluster has stopped.
+fn keepalived_failover(
+    cluster: &mut Cluster,
+    options: &Options,
+    interval: Duration,
+    table: &mut Table,
+) -> Result<(), LabError> {
+    cluster.must(0, "pcs cluster disable --all && pcs cluster stop --all")?;
+    for (host, priority) in keepalived::PRIORITIES.into_iter().enumerate() {
+        keepalived::set_up(cluster, host, &keepalived::address_configuration(priority, interval))?;
+    }
+    for run in 0..options.runs {
+        // The other host must have become the backup, and each run hits another moment of the interval.
+        let phase = interval * u32::from(run) / u32::from(options.runs);
+        let outage = keepalived::outage(cluster, 0, Duration::from_secs(1) + phase)?;
+        table.row("keepalived_outage_ms").add_ms(outage);
+        if !options.json {
+            note(&format!("run {}: {} ms (keepalived)", run + 1, outage.as_millis()));
+        }
     }
     Ok(())
 }

@@ -5,6 +5,7 @@ mod balancer;
 mod commands;
 mod failover;
 mod journal;
+mod keepalived;
 mod monitors;
 mod options;
 mod steps;
@@ -46,6 +47,8 @@ const USAGE: &str = "usage: systole bench WHAT [--nodes N] [--runs N] [--json]
   --agents WHICH     installed (the distribution's, where it has them) or own
   --holder WHICH     failover: whose power is lost: any, dc, other (not the DC)
   --fencing          failover: the lost node is fenced first, by an agent that takes 50 ms
+  --keepalived MS    failover: also measure keepalived, which advertises every MS milliseconds; it is
+                     installed with apt-get
   --resources N      scale, monitors, balancer: how many; commands: so many more run meanwhile (default 0)
   --monitors SECONDS scale, commands, monitors: from one monitor of such a resource to the next (default 30)
   --json             one JSON object instead of a table
@@ -56,8 +59,10 @@ const COMMAND: Command = Command { name: "bench", usage: USAGE, keep_failed: tru
 /// Runs a benchmark: `systole bench WHAT`.
 pub fn main(arguments: &[OsString]) -> ExitCode {
     let options = options::options(arguments);
-    if options.as_ref().is_ok_and(|options| options.what == "balancer") && !enter::is_inside() {
-        balancer::install();
+    let compares =
+        |options: &Options| options.what == "balancer" || options.keepalived_interval.is_some();
+    if options.as_ref().is_ok_and(compares) && !enter::is_inside() {
+        keepalived::install();
     }
     COMMAND.run(arguments, options, |options| inside(options).map(|()| true))
 }

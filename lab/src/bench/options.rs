@@ -1,6 +1,7 @@
 //! What a benchmark is asked to measure.
 
 use std::ffi::OsString;
+use std::time::Duration;
 
 use crate::arguments::{Arguments, parse_number};
 
@@ -14,6 +15,8 @@ pub(crate) struct Options {
     pub(crate) own_agents: bool,
     pub(crate) holder: Holder,
     pub(crate) fencing: bool,
+    /// `advert_int` of the keepalived that `failover` is compared with.
+    pub(crate) keepalived_interval: Option<Duration>,
     pub(crate) resources: Option<u32>,
     pub(crate) monitors_s: u32,
     pub(crate) json: bool,
@@ -38,6 +41,7 @@ pub(super) fn options(arguments: &[OsString]) -> Result<Options, String> {
         own_agents: false,
         holder: Holder::Any,
         fencing: false,
+        keepalived_interval: None,
         resources: None,
         monitors_s: 30,
         json: false,
@@ -48,6 +52,13 @@ pub(super) fn options(arguments: &[OsString]) -> Result<Options, String> {
             "--runs" => options.runs = parse_number(&words.value("--runs")?, 1, 100)?,
             "--json" => options.json = true,
             "--fencing" => options.fencing = true,
+            "--keepalived" => {
+                let value = words.value("--keepalived")?;
+                let ms = value.parse().ok().filter(|ms| (10..=40_000).contains(ms));
+                let ms =
+                    ms.ok_or_else(|| format!("`{value}` is no interval from 10 to 40000 ms"))?;
+                options.keepalived_interval = Some(Duration::from_millis(ms));
+            }
             "--token" => {
                 let value = words.value("--token")?;
                 token = Some(match value.as_str() {

@@ -349,6 +349,7 @@ impl Consensus {
             Event::Tick => self.tick(out),
             Event::Propose { id, data } => self.propose(id, data, out),
             Event::View(view) => self.change_view(view, out),
+            Event::Token(token_ms) => self.config.token_ms = token_ms,
             Event::Wish(nodes) => {
                 if self.own.lineage.is_empty() {
                     self.config.nodelist = nodes.clone();
@@ -781,6 +782,7 @@ fn request_of(event: &Event) -> Option<RequestId> {
         Event::Step { .. }
         | Event::Tick
         | Event::View(_)
+        | Event::Token(_)
         | Event::Wish(_)
         | Event::Condemned { .. }
         | Event::Version { .. }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use corosync_conf::TOKEN_MS_SAFE;
 use model::NodeId;
 use raft::{StateRole, eraftpb};
 
@@ -112,7 +113,7 @@ impl Consensus {
         let ahead =
             self.voters().into_iter().filter(|node| *node < me && self.is_here(*node)).count();
         // a vote reaches a disk that is not slow within this time; perhaps there is none
-        let slow = if self.now < self.slow_until { self.config.token_ms / 2 } else { 0 };
+        let slow = if self.now < self.slow_until { self.disk_limit_ms() } else { 0 };
         RANK_MS * ahead as u64 + slow
     }
 
@@ -318,9 +319,15 @@ impl Consensus {
         self.send_raft(urge, out);
     }
 
+    /// Returns the time after which a write counts as slow. A short token does not lower it: heartbeats
+    /// do not wait for the disk, and an ordinary disk would hand the leadership on and on.
+    fn disk_limit_ms(&self) -> u64 {
+        self.config.token_ms.max(TOKEN_MS_SAFE) / 2
+    }
+
     /// Judges how long a batch took: a disk that is too slow must not lead.
     pub(super) fn judge_disk(&mut self, took_ms: u64, out: &mut Vec<Effect>) {
-        if took_ms > self.config.token_ms / 2 && self.now >= self.disk_busy_until {
+        if took_ms > self.disk_limit_ms() && self.now >= self.disk_busy_until {
             self.disk_is_slow(took_ms, out);
         } else {
             self.slow_told = false;
@@ -330,7 +337,7 @@ impl Consensus {
     pub(super) fn watch_disk(&mut self, out: &mut Vec<Effect>) {
         let Some(oldest) = self.in_flight.front() else { return };
         let waited = self.now.since(oldest.since);
-        if waited > self.config.token_ms / 2 && self.now >= self.disk_busy_until {
+        if waited > self.disk_limit_ms() && self.now >= self.disk_busy_until {
             self.disk_is_slow(waited, out);
         }
     }
@@ -356,13 +363,16 @@ impl Consensus {
                 Some(successor) => format!("node {successor} is asked to lead instead"),
                 None => "writes wait for it".to_owned(),
             };
+            let limit = match self.config.token_ms {
+                token_ms @ TOKEN_MS_SAFE.. => format!("half of the token ({token_ms} ms)"),
+                _ => format!("{} ms", self.disk_limit_ms()),
+            };
             out.push(Effect::Warn(format!(
-                "writing the log took {waited} ms, more than half of the token ({} ms): {then}",
-                self.config.token_ms
+                "writing the log took {waited} ms, more than {limit}: {then}"
             )));
         }
         let Some(successor) = successor else { return };
-        let twice = waited > self.config.token_ms;
+        let twice = waited > 2 * self.disk_limit_ms();
         let Some(raw) = self.leading() else { return };
         if twice {
             // Nobody took over: at least stop pretending.

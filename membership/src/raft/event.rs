@@ -83,6 +83,8 @@ pub enum Event {
     Tick,
     /// Put an entry into the log. Answered by `Commit` with this id, or by `Rejected`.
     Propose { id: RequestId, data: Vec<u8> },
+    /// The token has changed to this many milliseconds.
+    Token(u64),
     /// The members changed.
     View(View),
     /// The nodelist changed: a leader adds who is present and wished for, as a learner first, and

@@ -102,6 +102,8 @@ pub enum Input {
     View(View),
     /// This node was paused or given up by its peers, and must not judge them for `ms` milliseconds.
     Listen { ms: u64 },
+    /// The token has changed to this many milliseconds.
+    Token(u64),
     /// corosync.conf names these nodes now.
     Nodelist(Nodelist),
     /// corosync.conf was read again here, and is to be on all members.

@@ -171,6 +171,11 @@ impl NodeCore {
         match input {
             Input::View(view) => self.take_view(now, view, out),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
+            Input::Token(token_ms) => {
+                self.settings.token_ms = token_ms;
+                self.tell_consensus(now, raft::Event::Token(token_ms));
+                out.push(Output::Executor(self.executor_policy()));
+            }
             Input::Nodelist(nodelist) => {
                 self.tell_consensus(
                     now,

@@ -164,7 +164,7 @@ impl Daemon {
             if let Some(in_order) = self.leaving {
                 break in_order;
             }
-            let due = (self.began + self.ticks.due()).into();
+            let due = (self.began + self.ticks.due(self.core.settings().token_ms)).into();
             if tick.deadline() != due {
                 tick.as_mut().reset(due);
             }
@@ -172,6 +172,7 @@ impl Daemon {
                 () = &mut tick => {
                     self.ticks.ticked(self.began.elapsed());
                     self.step(Input::Tick);
+                    self.follow_token();
                     self.tell_troubles();
                     let now = self.began.elapsed();
                     if self.vouching.is_due(now) {
@@ -230,6 +231,14 @@ impl Daemon {
         self.heartbeats.leave().await;
         self.vouching.end(in_order).await;
         Ok(End::Left { in_order })
+    }
+
+    /// Tells the core when the heartbeat thread has taken another token from corosync.conf.
+    fn follow_token(&mut self) {
+        let token_ms = self.heartbeats.token_ms();
+        if token_ms != self.core.settings().token_ms {
+            self.step(Input::Token(token_ms));
+        }
     }
 
     /// Has the other nodes know how this host ends without them.

@@ -8,8 +8,11 @@ use crate::core::{Input, Output};
 /// The pause while something is under way: the shortest waits of the core are a few milliseconds.
 const BUSY_PAUSE: Duration = Duration::from_millis(10);
 
-/// The pause otherwise. The log sends its heartbeats every 100 ms, and takes a longer pause for a standstill.
+/// The longest pause otherwise. The log sends its heartbeats every 100 ms, and takes a longer pause for a standstill.
 const IDLE_PAUSE: Duration = Duration::from_millis(40);
+
+/// A token holds at least this many idle ticks: the core takes a gap of half a token for a standstill.
+const TICKS_PER_TOKEN: u64 = 8;
 
 /// So long after the last work the node counts as busy. A wait that is longer may end an idle pause late.
 const BUSY_FOR: Duration = Duration::from_secs(1);
@@ -23,9 +26,10 @@ pub(super) struct Ticks {
 
 impl Ticks {
     /// Returns when the next tick is due.
-    pub(super) fn due(&self) -> Duration {
+    pub(super) fn due(&self, token_ms: u64) -> Duration {
         let is_busy = self.last < self.last_work + BUSY_FOR;
-        self.last + if is_busy { BUSY_PAUSE } else { IDLE_PAUSE }
+        let idle = Duration::from_millis(token_ms / TICKS_PER_TOKEN).clamp(BUSY_PAUSE, IDLE_PAUSE);
+        self.last + if is_busy { BUSY_PAUSE } else { idle }
     }
 
     /// Notes a tick.
@@ -61,7 +65,7 @@ mod tests {
         let at = Duration::from_millis;
         let heartbeat = || PeerMessage::Raft(Vec::new());
         let mut ticks = Ticks::default();
-        assert_eq!(ticks.due(), at(10), "a daemon that starts is busy");
+        assert_eq!(ticks.due(1_000), at(10), "a daemon that starts is busy");
         ticks.ticked(at(5_000));
         ticks.took(at(5_001), &Input::Tick);
         ticks.took(at(5_002), &Input::Peer { from: NodeId(2), message: heartbeat() });
@@ -69,15 +73,16 @@ mod tests {
             at(5_002),
             &[Output::Send { to: NodeId(2), message: heartbeat(), snapshot: false }],
         );
-        assert_eq!(ticks.due(), at(5_040));
+        assert_eq!(ticks.due(1_000), at(5_040));
+        assert_eq!(ticks.due(160), at(5_020), "a short token needs more ticks");
 
         ticks.took(at(5_003), &Input::PeerDown(NodeId(2)));
-        assert_eq!(ticks.due(), at(5_010));
+        assert_eq!(ticks.due(1_000), at(5_010));
         ticks.ticked(at(6_000));
-        assert_eq!(ticks.due(), at(6_010));
+        assert_eq!(ticks.due(1_000), at(6_010));
         ticks.ticked(at(6_010));
-        assert_eq!(ticks.due(), at(6_050));
+        assert_eq!(ticks.due(1_000), at(6_050));
         ticks.gave(at(6_011), &[Output::Reload]);
-        assert_eq!(ticks.due(), at(6_020));
+        assert_eq!(ticks.due(1_000), at(6_020));
     }
 }

@@ -30,7 +30,8 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let info = context.live()?.info().or_else(|error| fail(error.to_string()))?;
     let (now, options) = clock::scheduler();
     let explained = explain_into(&document, now, &options, About::Everything, ());
-    let names = hosts::node_names(&hosts::local_conf(context)?);
+    let conf = hosts::local_conf(context)?;
+    let names = hosts::node_names(&conf);
     let known = hosts::known_hosts()?;
     let peers = hosts::peers(&known, &names)?;
     let agents: BTreeSet<String> = cib::resources::primitives(&document).map(agent).collect();
@@ -51,6 +52,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
         document: &document,
         explained: &explained.resources,
         info: &info,
+        token_ms: conf.totem.token_ms,
         stops: &stops(),
         uncovered: &uncovered(&document, &info.local_node, &names)?,
         hosts: &facts,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
+use corosync_conf::ShortToken;
 use model::group::ContactState;
 use model::{Interval, Score};
 use pcs::cluster::protocol::HostFacts;
@@ -41,6 +42,8 @@ pub(super) struct ClusterFacts<'a> {
     pub(super) document: &'a Element,
     pub(super) explained: &'a [Explanation],
     pub(super) info: &'a LiveInfo,
+    /// `token` of corosync.conf, if the file has one.
+    pub(super) token_ms: Option<u64>,
     /// How long the stops of each resource took, as far as the journal knows.
     pub(super) stops: &'a BTreeMap<String, Durations>,
     /// The nodes that no device can fence.
@@ -55,10 +58,15 @@ fn finding(text: impl Into<String>, remedy: impl Into<String>) -> Finding {
     Finding { text: text.into(), remedy: remedy.into() }
 }
 
+fn token_finding(token_ms: u64) -> Option<Finding> {
+    ShortToken::of(token_ms).map(|token| finding(token.to_string(), ShortToken::remedy()))
+}
+
 impl ClusterFacts<'_> {
     /// Returns what should be changed, the worst first.
     pub(super) fn findings(&self) -> Vec<Finding> {
         let mut all = self.fencing();
+        all.extend(self.token_ms.and_then(token_finding));
         all.extend(self.hosts());
         all.extend(self.firewalls());
         all.extend(self.links());
@@ -353,6 +361,7 @@ mod tests {
             document: &document,
             explained: &explained.resources,
             info,
+            token_ms: None,
             stops,
             uncovered: &[],
             hosts: &BTreeMap::from([("ser2".to_owned(), Ok(facts))]),

@@ -36,6 +36,11 @@ pub enum ClusterMessage {
         "Value '{value}' of option {name} is deprecated and might be removed in a future release, therefore it should not be used"
     )]
     DeprecatedValue { name: String, value: String },
+    #[error("{token}")]
+    ShortToken {
+        #[serde(skip)]
+        token: corosync_conf::ShortToken,
+    },
     #[error("Using both IPv4 and IPv6 on one link is not allowed; please, use either IPv4 or IPv6 on link(s): {}", quoted(.links))]
     FamiliesMixed { links: Vec<String> },
     #[error("All nodes must have the same number of addresses; {}", .groups.join("; "))]

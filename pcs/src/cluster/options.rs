@@ -1,6 +1,8 @@
 //! Options of corosync.conf as commands take them: which there are, what values they take, and
 //! what they are called in the file.
 
+use corosync_conf::ShortToken;
+
 use super::ClusterMessage;
 use crate::message::Message;
 use crate::report::{Report, Severity};
@@ -15,6 +17,8 @@ pub(super) enum Value {
     OneOf(&'static [&'static str]),
     /// 0 or a positive number.
     Natural,
+    /// A token in milliseconds: a number like `Natural`, which must not be too short.
+    Token,
     /// A positive number.
     Positive,
     /// A number between these, with the words that say so.
@@ -63,7 +67,7 @@ pub(super) const TOTEM: Group = Group {
         ("miss_count_const", Value::Natural),
         ("send_join", Value::Natural),
         ("seqno_unchanged_const", Value::Natural),
-        ("token", Value::Natural),
+        ("token", Value::Token),
         ("token_coefficient", Value::Natural),
         ("token_retransmit", Value::Natural),
         ("token_retransmits_before_loss_const", Value::Natural),
@@ -208,6 +212,9 @@ impl Group {
         }
         for (name, value) in pairs {
             let Some(wanted) = self.value_of(name) else { continue };
+            if let (Value::Token, Ok(ms)) = (wanted, value.parse()) {
+                reports.extend(ShortToken::of(ms).map(token_report));
+            }
             if (value.is_empty() && may_unset) || wanted.takes(value) {
                 continue;
             }
@@ -235,11 +242,19 @@ impl Group {
     }
 }
 
+fn token_report(token: ShortToken) -> Report {
+    let message = ClusterMessage::ShortToken { token }.into();
+    match token {
+        ShortToken::Unusable(_) => Report::error(message),
+        ShortToken::Risky(_) => Report::warning(message),
+    }
+}
+
 impl Value {
     fn takes(self, value: &str) -> bool {
         match self {
             Self::OneOf(words) => words.contains(&value),
-            Self::Natural => value.parse::<u32>().is_ok(),
+            Self::Natural | Self::Token => value.parse::<u32>().is_ok(),
             Self::Positive => value.parse::<u32>().is_ok_and(|number| number > 0),
             Self::Range(low, high, _) => {
                 value.parse().is_ok_and(|number: u64| (low..=high).contains(&number))
@@ -254,7 +269,7 @@ impl Value {
         let words = |words: &str| (Vec::new(), Some(words.to_owned()));
         match self {
             Self::OneOf(choices) => (choices.iter().map(|&word| word.to_owned()).collect(), None),
-            Self::Natural => words("a non-negative integer"),
+            Self::Natural | Self::Token => words("a non-negative integer"),
             Self::Positive => words("a positive integer"),
             Self::Range(_, _, text) => words(text),
             Self::Broadcast => (vec!["0".to_owned(), "1".to_owned()], None),
@@ -306,6 +321,15 @@ mod tests {
                 "Error: 'maybe' is not a valid wait_for_all value, use '0', '1'",
             ]
         );
+    }
+
+    #[test]
+    fn a_token_that_cannot_work_is_refused_and_a_risky_one_gets_a_warning() {
+        let said = |ms| texts(TOTEM, &[("token", ms)], true).concat();
+        assert!(said("149").starts_with("Error: a token of 149 ms cannot work"));
+        assert!(said("150").starts_with("Warning: a token of 150 ms is risky"));
+        assert!(said("999").starts_with("Warning: "));
+        assert_eq!([said("1000"), said("0")], ["", ""]);
     }
 
     #[test]
