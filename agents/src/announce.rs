@@ -54,6 +54,19 @@ pub(crate) fn announce(name: &str, ip: IpAddr, count: u64, interval_ms: u64, bac
     }
 }
 
+/// Announces those of the addresses that this host has, five times within a second. Blocks until then.
+pub fn announce_held(addresses: &[String]) {
+    let wanted: Vec<IpAddr> = addresses.iter().filter_map(|text| text.parse().ok()).collect();
+    for _ in 0..5 {
+        for held in interface::addresses().unwrap_or_default() {
+            if wanted.contains(&held.ip) {
+                announce(&held.interface, held.ip, 1, 0, false);
+            }
+        }
+        sleep(Duration::from_millis(200));
+    }
+}
+
 /// Goes on announcing: the rest of what [`announce`] began.
 pub(crate) fn continued(name: &str, ip: &str, count: &str, interval_ms: &str) -> OcfCode {
     let (Ok(ip), Ok(count), Ok(interval_ms)) = (ip.parse(), count.parse(), interval_ms.parse())

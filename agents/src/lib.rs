@@ -33,6 +33,7 @@ use std::process::ExitCode;
 
 use model::OcfCode;
 
+pub use announce::announce_held;
 use call::{Call, Failure};
 pub use ipaddr2::Addresses;
 

@@ -51,8 +51,10 @@ pub fn from_command(command: ExecutorCommand) -> proto::Command {
             Kind::Acknowledge(proto::command::Acknowledge { through })
         }
         ExecutorCommand::Quorate { quorate } => Kind::Quorate(proto::command::Quorate { quorate }),
-        ExecutorCommand::GiveWay { keeps_authority } => {
-            Kind::GiveWay(proto::command::GiveWay { keeps_authority })
+        ExecutorCommand::GiveWay { keeps_authority, only } => {
+            let selective = only.is_some();
+            let resources = only.iter().flatten().map(ToString::to_string).collect();
+            Kind::GiveWay(proto::command::GiveWay { keeps_authority, selective, resources })
         }
         ExecutorCommand::Policy(policy) => Kind::Policy(proto::command::Policy {
             stop_without_daemon_ms: policy.stop_without_daemon_ms.unwrap_or(0),
@@ -101,8 +103,9 @@ pub fn to_command(command: proto::Command) -> Result<ExecutorCommand, Incomplete
             ExecutorCommand::Acknowledge { through: acknowledge.through }
         }
         Kind::Quorate(quorate) => ExecutorCommand::Quorate { quorate: quorate.quorate },
-        Kind::GiveWay(proto::command::GiveWay { keeps_authority }) => {
-            ExecutorCommand::GiveWay { keeps_authority }
+        Kind::GiveWay(proto::command::GiveWay { keeps_authority, selective, resources }) => {
+            let only = selective.then(|| resources.iter().map(|id| id.as_str().into()).collect());
+            ExecutorCommand::GiveWay { keeps_authority, only }
         }
         Kind::Policy(policy) => ExecutorCommand::Policy(ExecutorPolicy {
             stop_without_daemon_ms: Some(policy.stop_without_daemon_ms).filter(|ms| *ms > 0),
@@ -315,7 +318,9 @@ mod tests {
             forget(Some(OperationName::new("start", 0))),
             ExecutorCommand::Acknowledge { through: 7 },
             ExecutorCommand::Quorate { quorate: true },
-            ExecutorCommand::GiveWay { keeps_authority: true },
+            ExecutorCommand::GiveWay { keeps_authority: true, only: None },
+            ExecutorCommand::GiveWay { keeps_authority: false, only: Some(Vec::new()) },
+            ExecutorCommand::GiveWay { keeps_authority: true, only: Some(vec!["web".into()]) },
             ExecutorCommand::Policy(ExecutorPolicy::default()),
             ExecutorCommand::Policy(ExecutorPolicy {
                 stop_without_daemon_ms: Some(3_000),

@@ -225,7 +225,9 @@ pub enum ExecutorCommand {
     /// The log that this node's commands came from is void: stop all that runs. A join is answered when
     /// all has ended. Another log counts otherwise, so the highest authority is forgotten, unless it is
     /// that of the other log already.
-    GiveWay { keeps_authority: bool },
+    ///
+    /// With `only`, just these resources stop. An executor of an older version stops all of them.
+    GiveWay { keeps_authority: bool, only: Option<Vec<ResourceId>> },
 }
 
 /// From a node's executor to its node daemon.

@@ -238,6 +238,7 @@ pub(crate) fn message_to_wire(message: PeerMessage) -> peer::message::Kind {
         PeerMessage::MayLeave => Kind::MayLeave(peer::message::MayLeave {}),
         PeerMessage::ExpectedVotes(votes) => Kind::ExpectedVotes(votes),
         PeerMessage::Reload => Kind::Reload(peer::message::Reload {}),
+        PeerMessage::Reunion(message) => Kind::Reunion(json(&message)),
         PeerMessage::Fencer(message) => Kind::Fencer(json(&message)),
         PeerMessage::Journal(message) => Kind::Journal(json(&message)),
         PeerMessage::Decisions(decisions) => Kind::Decisions(json(&decisions)),
@@ -292,6 +293,9 @@ pub(crate) fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage
         Kind::MayLeave(_) => PeerMessage::MayLeave,
         Kind::ExpectedVotes(votes) => PeerMessage::ExpectedVotes(votes),
         Kind::Reload(_) => PeerMessage::Reload,
+        Kind::Reunion(bytes) => {
+            PeerMessage::Reunion(serde_json::from_slice(&bytes).map_err(|e| unknown(&e))?)
+        }
         Kind::Fencer(bytes) => {
             PeerMessage::Fencer(serde_json::from_slice(&bytes).map_err(|e| unknown(&e))?)
         }

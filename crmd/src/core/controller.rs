@@ -17,7 +17,7 @@ use super::interface::{Duty, Effect, Event, Identity, Now, Wish};
 use super::journal::{JournalEntry, What};
 use super::state::{
     Configuration, Fencings, Mandate, Members, NodeAttributes, Planning, Quarantines, Records,
-    SHUTDOWN, StatusSection, Transition, Urgency,
+    Reunion, SHUTDOWN, StatusSection, Transition, Urgency,
 };
 use super::status::{StatusChange, StatusUpdate};
 use super::waiting::{self, Waiting};
@@ -45,6 +45,7 @@ pub struct Controller {
     /// The nodes that any member's fencer is fencing.
     pub(super) being_fenced: BTreeSet<NodeId>,
     pub(super) quarantines: Quarantines,
+    pub(super) reunion: Reunion,
 }
 
 impl Controller {
@@ -68,6 +69,7 @@ impl Controller {
             fencings: Fencings::default(),
             being_fenced: BTreeSet::new(),
             quarantines: Quarantines::default(),
+            reunion: Reunion::None,
         }
     }
 
@@ -90,6 +92,7 @@ impl Controller {
             }
             Event::Executor { node, report } => self.executor_spoke(now, node, report, out),
             Event::Reconnected { node } => self.reconnected(now, node, out),
+            Event::ServedAlone { node } => self.served_alone(node),
             Event::Attribute(changed) => self.attribute_changed(now, changed, out),
             Event::Planned { plan, graph, severity } => {
                 self.planned(now, plan, &graph, severity, out);

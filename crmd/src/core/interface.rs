@@ -93,6 +93,11 @@ pub enum Event {
         /// What they said.
         report: ExecutorReport,
     },
+    /// A member that comes back has gone on alone meanwhile. Comes before its history.
+    ServedAlone {
+        /// The member.
+        node: NodeId,
+    },
     /// The channel to a member was interrupted and is back: commands may have been lost.
     Reconnected {
         /// To whom.
@@ -252,6 +257,8 @@ pub enum Effect {
     SetAttribute(SetAttribute),
     /// The configuration lacks this: write it.
     Configure(Vec<Wish>),
+    /// These IP addresses were on two nodes. Have the node that kept each one tell its neighbours.
+    Announce(Vec<String>),
     /// The node has nothing running and its record says so: let it go.
     MayLeave {
         /// Who.

@@ -13,7 +13,7 @@ use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState, Watchdog};
 use super::interface::{Duty, Effect, Now};
 use super::journal::What;
-use super::state::{Fencings, MemberState, Quarantines, SHUTDOWN, Urgency};
+use super::state::{Fencings, MemberState, Quarantines, Reunion, SHUTDOWN, Urgency};
 use super::status::{self, Presence, StatusChange};
 
 impl Controller {
@@ -60,6 +60,7 @@ impl Controller {
         self.in_flight.clear();
         self.fencings = Fencings::default();
         self.quarantines = Quarantines::default();
+        self.reunion = Reunion::None;
         // who is leaving is known by the attribute, which every member has
         let attributes = &self.attributes;
         let leaving = attributes.nodes().filter(|node| attributes.get(*node, SHUTDOWN).is_some());
@@ -230,6 +231,7 @@ impl Controller {
     /// Takes a member in that came while this node decides.
     fn invite(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let node = member.id;
+        self.expect_reunion(node);
         if self.members.has_restarted(member) {
             // the node daemon that asked to leave is no more
             self.leave_withdrawn(now, node, out);
@@ -344,6 +346,9 @@ impl Controller {
         asked_at: u64,
         out: &mut Vec<Effect>,
     ) {
+        if self.predates_reunion(node, asked_at) {
+            return;
+        }
         let Some(member) = self.members.get_mut(node) else { return };
         if member.boot() != boot {
             return; // the view will tell of the new boot, and then it is asked again
@@ -370,6 +375,7 @@ impl Controller {
         } else if !status::same_history(before.as_deref(), self.history_of(node).as_deref()) {
             self.want_plan(now, Urgency::Soon, format!("{name} told its history again"));
         }
+        self.continue_reunion(now, node, out);
     }
 
     /// Has the log say that a host ends without the others: who starts later has not heard the host.

@@ -27,6 +27,7 @@ pub mod options;
 mod planning;
 mod quarantine;
 mod results;
+mod reunion;
 pub mod runner;
 mod sight;
 mod state;

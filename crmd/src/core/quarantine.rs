@@ -70,7 +70,10 @@ impl Controller {
             (Some(Stage::Stopping), true) | (Some(Stage::Released), _) => {}
             (None | Some(Stage::Probing { .. }), true) => {
                 self.quarantines.set(node, Stage::Stopping);
-                self.command(node, out, |_| ExecutorCommand::GiveWay { keeps_authority: true });
+                self.command(node, out, |_| ExecutorCommand::GiveWay {
+                    keeps_authority: true,
+                    only: None,
+                });
                 self.want_plan(
                     now,
                     Urgency::Now,

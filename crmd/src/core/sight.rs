@@ -54,7 +54,7 @@ impl Controller {
             status::apply(section, &StatusChange::Node { node, name, presence });
         }
         for (node, resource) in self.found_stopping() {
-            if !self.is_copied(resource) && self.is_active_elsewhere(node, resource) {
+            if self.clone_of(resource).is_none() && self.is_active_elsewhere(node, resource) {
                 let uuid = &self.identity.uuid;
                 show_stopped(Arc::make_mut(&mut section), node, resource, uuid);
             }
@@ -79,12 +79,12 @@ impl Controller {
             .map(|(key, _)| (key.node, key.resource.as_str()))
     }
 
-    /// Tells whether a resource may rightly be active on several nodes.
-    fn is_copied(&self, resource: &str) -> bool {
+    /// Returns the clone or bundle that lets a resource be active on several nodes.
+    pub(super) fn clone_of(&self, resource: &str) -> Option<&Element> {
         let is_copier = |e: &&Element| matches!(e.name(), "clone" | "master" | "bundle");
         let resources = self.config.document().and_then(|c| c.at(&["configuration", "resources"]));
-        let copiers = resources.into_iter().flat_map(Element::descendants).filter(is_copier);
-        copiers.flat_map(Element::descendants).any(|e| e.id() == Some(resource))
+        let mut copiers = resources.into_iter().flat_map(Element::descendants).filter(is_copier);
+        copiers.find(|copier| copier.descendants().any(|e| e.id() == Some(resource)))
     }
 
     fn is_active_elsewhere(&self, node: NodeId, resource: &str) -> bool {

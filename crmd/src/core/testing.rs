@@ -174,6 +174,7 @@ impl World {
                     | Effect::SaveInput { .. }
                     | Effect::SetAttribute(_)
                     | Effect::Configure(_)
+                    | Effect::Announce(_)
                     | Effect::MayLeave { .. }
                     | Effect::Fence { .. }
                     | Effect::KeepFencings(_)

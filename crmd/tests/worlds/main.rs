@@ -301,7 +301,10 @@ impl World {
                 }
             }
             Effect::Journal(entry) => self.say(&format!("ser{id}: {}", entry.what)),
-            Effect::SaveInput { .. } | Effect::Configure(_) | Effect::KeepFencings(_) => {}
+            Effect::SaveInput { .. }
+            | Effect::Announce(_)
+            | Effect::Configure(_)
+            | Effect::KeepFencings(_) => {}
             Effect::MayLeave { node } => self.leaves(node.0),
             Effect::Fence { .. } => panic!("nobody asked for {effect:?}"),
         }

@@ -211,11 +211,11 @@ impl Executor {
                 out.extend(calls.into_iter().map(|call_id| Effect::Discard { call_id }));
             }
             ExecutorCommand::Quorate { quorate } => self.gate.set_quorate(quorate),
-            ExecutorCommand::GiveWay { keeps_authority } => {
+            ExecutorCommand::GiveWay { keeps_authority, only } => {
                 if !keeps_authority {
                     self.gate.begin_anew();
                 }
-                self.give_way(out);
+                self.give_way(only.as_deref(), out);
             }
             ExecutorCommand::Policy(policy) => {
                 self.without_daemon.set_policy(policy.stop_without_daemon_ms);

@@ -611,12 +611,31 @@ fn executor_without_a_node_daemon_stop_what_they_run_in_reverse_order_where_told
 }
 
 #[test]
+fn an_executor_that_gives_way_for_some_resources_keeps_the_others() {
+    let mut world = World::new();
+    for resource in ["address", "own", "web"] {
+        world.done(start(resource), 0);
+    }
+    world.command(ExecutorCommand::GiveWay { keeps_authority: false, only: Some(Vec::new()) });
+    assert_eq!(world.spawned(), []);
+    let only = Some(vec!["address".into(), "web".into()]);
+    world.command(ExecutorCommand::GiveWay { keeps_authority: true, only });
+    world.command(ExecutorCommand::GiveWay { keeps_authority: true, only: Some(Vec::new()) });
+    let mut order = Vec::new();
+    while let Some((token, key)) = world.spawned().pop() {
+        order.push(key);
+        world.exit(token, 0);
+    }
+    assert_eq!(order, ["web_stop_0", "address_stop_0"]);
+}
+
+#[test]
 fn executor_whose_log_is_void_stop_everything_before_they_answer_the_winner() {
     let mut world = World::new();
     world.done(start("address"), 0);
     world.done(start("web"), 0);
     world.results();
-    world.command(ExecutorCommand::GiveWay { keeps_authority: false });
+    world.command(ExecutorCommand::GiveWay { keeps_authority: false, only: None });
     // the winner's term is a lower one
     let authority = Authority { generation: Generation(1), term: Term(0), sequence: 0 };
     world.command(ExecutorCommand::Join { authority });
@@ -630,7 +649,7 @@ fn executor_whose_log_is_void_stop_everything_before_they_answer_the_winner() {
     // told again, since the link broke: nothing is begun twice, and the question is asked anew
     world.event(Event::Disconnected);
     world.event(Event::Connected);
-    world.command(ExecutorCommand::GiveWay { keeps_authority: false });
+    world.command(ExecutorCommand::GiveWay { keeps_authority: false, only: None });
     world.command(ExecutorCommand::Join { authority });
     let (token, first) = world.spawned().remove(0);
     assert_eq!(first, "web_stop_0");

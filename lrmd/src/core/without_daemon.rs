@@ -76,13 +76,18 @@ impl WithoutDaemon {
 }
 
 impl Executor {
-    /// The log is void: stops everything.
-    pub(super) fn give_way(&mut self, out: &mut Vec<Effect>) {
-        if !self.without_daemon.gives_way {
-            self.without_daemon.gives_way = true;
-            let why = "another part of the cluster has won";
-            self.begin_stopping(why, out);
-        }
+    /// Stops everything, or `only` some resources, because another part of the cluster runs them.
+    pub(super) fn give_way(&mut self, only: Option<&[ResourceId]>, out: &mut Vec<Effect>) {
+        // A second command adds to the stops that are left of the first.
+        let was_giving_way = std::mem::replace(&mut self.without_daemon.gives_way, true);
+        let left = self.without_daemon.stopping.iter().flatten().filter(|_| was_giving_way);
+        let left = left.map(|(resource, _)| resource);
+        let only: Option<Vec<ResourceId>> = only.map(|new| left.chain(new).cloned().collect());
+        let why = match only {
+            None => "another part of the cluster has won",
+            Some(_) => "both nodes ran the same resources while they were apart",
+        };
+        self.begin_stopping(why, only.as_deref(), out);
     }
 
     /// Answers the join that waited for all to stop.
@@ -103,7 +108,7 @@ impl Executor {
         if self.without_daemon.due().is_some_and(|due| due <= now.at) {
             let policy_ms = self.without_daemon.policy_ms.unwrap_or_default();
             let why = format!("no node daemon for {policy_ms} ms and fencing is off");
-            self.begin_stopping(&why, out);
+            self.begin_stopping(&why, None, out);
         }
         let Some(mut stopping) = self.without_daemon.stopping.take() else { return };
         while let Some((resource, stage)) = stopping.front_mut() {
@@ -131,7 +136,7 @@ impl Executor {
         self.without_daemon.stopping = Some(stopping);
     }
 
-    fn begin_stopping(&mut self, why: &str, out: &mut Vec<Effect>) {
+    fn begin_stopping(&mut self, why: &str, only: Option<&[ResourceId]>, out: &mut Vec<Effect>) {
         let mut active: Vec<(u64, ResourceId)> = Vec::new();
         let all: Vec<ResourceId> = self.lanes.keys().cloned().collect();
         for (resource, lane) in &mut self.lanes {
@@ -140,7 +145,8 @@ impl Executor {
                 matches!(job.operation.action, AgentAction::Stop | AgentAction::Demote)
             });
             let runs = lane.active.is_some() || !lane.queue.is_empty();
-            if lane.activity != Activity::Inactive || runs {
+            let is_meant = only.is_none_or(|only| only.contains(resource));
+            if is_meant && (lane.activity != Activity::Inactive || runs) {
                 active.push((lane.activated, resource.clone()));
             }
         }

@@ -6,11 +6,11 @@ use crmd::core::attributes::{self, Changed, SetAttribute};
 use crmd::core::interface::{Duty, Wish};
 use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection, RequestId};
-use model::{ExecutorCommand, ExitCode, NodeId};
+use model::{ExitCode, NodeId};
 
 use super::alerts::Happened;
 use super::interface::Output;
-use super::message::{Asker, Outcome, PeerMessage};
+use super::message::{Asker, Outcome, PeerMessage, ReunionMessage};
 use super::node_core::NodeCore;
 use super::state::{Pending, Policy};
 use super::store::{self, Applied, Store, StoreError};
@@ -125,8 +125,13 @@ impl NodeCore {
         let document = Arc::clone(self.store.committed());
         out.push(Output::Archive { document, why: why.to_owned() });
         if reason != raft::ResetReason::Stillborn {
-            let keeps_authority = self.executor.give_way(winner);
-            out.push(Output::Executor(ExecutorCommand::GiveWay { keeps_authority }));
+            let is_unfenced_pair = !self.policy.fencing && self.settings.nodelist.len() == 2;
+            let has_served = reason == raft::ResetReason::Diverged;
+            out.push(Output::Executor(self.executor.give_way(
+                winner,
+                is_unfenced_pair,
+                has_served,
+            )));
         }
         self.store = Store::default();
         self.tell_config(now, out);
@@ -316,6 +321,13 @@ impl NodeCore {
             }
             controller::Effect::Configure(wishes) => {
                 self.with_store(now, Waiting::Wishes(wishes), out);
+            }
+            controller::Effect::Announce(addresses) => {
+                for node in self.others() {
+                    let message = ReunionMessage::Announce(addresses.clone());
+                    self.send(node, PeerMessage::Reunion(message), out);
+                }
+                out.push(Output::Announce(addresses));
             }
             controller::Effect::MayLeave { node } => self.may_leave(now, node, out),
             controller::Effect::Fence { node, boot, action, delay_ms } => {

@@ -91,12 +91,14 @@ impl Executor {
                 self.quorate = quorate;
                 Vec::new()
             }
-            ExecutorCommand::GiveWay { keeps_authority } => {
+            ExecutorCommand::GiveWay { keeps_authority, only } => {
                 if !keeps_authority {
                     self.highest = Authority::default();
                 }
                 let active =
                     self.records.values().filter(|one| self.active.contains(&one.resource));
+                let active = active
+                    .filter(|one| only.as_ref().is_none_or(|only| only.contains(&one.resource)));
                 let stops: BTreeMap<ResourceId, Operation> =
                     active.map(|record| (record.resource.clone(), own_stop(record))).collect();
                 stops.values().map(|stop| self.execute(now, stop)).collect()

@@ -10,7 +10,7 @@ use model::{ExecutorCommand, ExecutorPolicy, ExecutorReport, NodeId, View};
 
 use super::alerts::Happened;
 use super::interface::Output;
-use super::message::PeerMessage;
+use super::message::{PeerMessage, ReunionMessage};
 use super::node_core::NodeCore;
 use super::state::Pending;
 use super::work::Waiting;
@@ -168,6 +168,12 @@ impl NodeCore {
             PeerMessage::ExpectedVotes(votes) => out.push(Output::ExpectVotes(votes)),
             PeerMessage::Reload => out.push(Output::Reload),
             PeerMessage::Decisions(decisions) => self.take_decisions(now, decisions, out),
+            PeerMessage::Reunion(ReunionMessage::ServedAlone) => {
+                self.tell_controller(now, controller::Event::ServedAlone { node: from });
+            }
+            PeerMessage::Reunion(ReunionMessage::Announce(addresses)) => {
+                out.push(Output::Announce(addresses));
+            }
             PeerMessage::Fencer(message) => self.take_fencer_message(now, from, message),
             PeerMessage::Journal(message) => self.take_journal(from, message, out),
         }
@@ -177,7 +183,14 @@ impl NodeCore {
     /// it hears all attributes and decisions: a DC whose node daemon has just started knows of none, and must not plan
     /// without.
     fn take_command(&mut self, from: NodeId, command: ExecutorCommand, out: &mut Vec<Output>) {
+        if self.duty() == Duty::Dc && self.consensus.is_sole_voter() {
+            // Both nodes have gone on alone. If the sender's log wins, it is asked to join this executor again.
+            return self.executor.announce();
+        }
         if let ExecutorCommand::Join { authority } = &command {
+            if self.executor.has_served_alone() {
+                self.send(from, PeerMessage::Reunion(ReunionMessage::ServedAlone), out);
+            }
             self.executor.join(*authority, from);
             self.send_attributes(from, out);
             self.tell_decisions(from, out);
@@ -254,9 +267,7 @@ impl NodeCore {
         self.executor.restarted();
         out.push(Output::Executor(self.executor_policy()));
         out.push(Output::Executor(self.executor_quorum()));
-        if let Some(keeps_authority) = self.executor.gives_way() {
-            out.push(Output::Executor(ExecutorCommand::GiveWay { keeps_authority }));
-        }
+        out.extend(self.executor.gives_way().map(Output::Executor));
         match self.duty() {
             Duty::Dc | Duty::Coordinator => {
                 let node = self.settings.me;

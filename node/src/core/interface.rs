@@ -194,6 +194,8 @@ pub enum Output {
     SoleVoter,
     /// The votes that are expected from now on.
     ExpectVotes(u32),
+    /// Tell the neighbours of those of these IP addresses that this host has.
+    Announce(Vec<String>),
     /// Read corosync.conf again.
     Reload,
     /// Whether a side without quorum keeps its resources while the others may start them, too.

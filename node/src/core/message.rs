@@ -11,6 +11,15 @@ use model::{ExecutorCommand, ExecutorReport, ExitCode, NodeId, ResourceId};
 use super::decisions::{Decision, Subject};
 use super::journal::JournalMessage;
 
+/// A message between the nodes of an unfenced pair that have met again.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub enum ReunionMessage {
+    /// The sender has gone on alone, so its resources have served while the nodes were apart.
+    ServedAlone,
+    /// The receiver is to announce those of these IP addresses that it has.
+    Announce(Vec<String>),
+}
+
 /// From one node daemon to another.
 #[derive(Clone, Debug, PartialEq)]
 pub enum PeerMessage {
@@ -38,6 +47,8 @@ pub enum PeerMessage {
     ExpectedVotes(u32),
     /// corosync.conf has changed: read it again.
     Reload,
+    /// The nodes of an unfenced pair have met again.
+    Reunion(ReunionMessage),
     /// One fencer to another.
     Fencer(stonithd::core::Message),
     /// What happened, and what is known of it.

@@ -535,6 +535,7 @@ impl Cluster {
                 | Output::Born
                 | Output::SaveInput { .. }
                 | Output::ExpectVotes(_)
+                | Output::Announce(_)
                 | Output::Reload
                 | Output::ServesWithoutQuorum(_)
                 | Output::Journal(_)

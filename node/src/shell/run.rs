@@ -546,6 +546,9 @@ impl Daemon {
                     tracing::info!(votes, "an operator has set the votes expected");
                     self.heartbeats.expected_votes(votes);
                 }
+                Output::Announce(addresses) => {
+                    drop(tokio::task::spawn_blocking(move || agents::announce_held(&addresses)));
+                }
                 Output::Reload => reload = true,
                 Output::ServesWithoutQuorum(serves) => {
                     self.heartbeats.serves_without_quorum(serves);

@@ -364,6 +364,7 @@ impl World {
                 | Output::KeepDecisions(_)
                 | Output::Alert(_)
                 | Output::SaveInput { .. }
+                | Output::Announce(_)
                 | Output::Reload => {}
             }
         }

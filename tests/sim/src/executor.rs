@@ -134,7 +134,7 @@ impl World {
         if late && removed == Some(Protection::Authority) {
             raise(&mut command, life.executor.highest());
         }
-        if matches!(command, ExecutorCommand::GiveWay { keeps_authority: false }) {
+        if matches!(command, ExecutorCommand::GiveWay { keeps_authority: false, .. }) {
             host.highest = Authority::default();
         }
         let told = one_dc::authority(&command);

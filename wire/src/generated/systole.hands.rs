@@ -188,10 +188,15 @@ pub mod command {
         pub load_threshold: u32,
     }
     /// Stop everything, and begin anew with whoever commands next.
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct GiveWay {
         #[prost(bool, tag = "1")]
         pub keeps_authority: bool,
+        /// Stop only `resources`.
+        #[prost(bool, tag = "2")]
+        pub selective: bool,
+        #[prost(string, repeated, tag = "3")]
+        pub resources: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     }
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Kind {

@@ -14,7 +14,7 @@ pub struct Hello {
 pub struct Message {
     #[prost(
         oneof = "message::Kind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17"
     )]
     pub kind: ::core::option::Option<message::Kind>,
 }
@@ -95,6 +95,9 @@ pub mod message {
         /// A list of node::core::decisions::Decision as JSON.
         #[prost(bytes, tag = "16")]
         Decisions(::prost::alloc::vec::Vec<u8>),
+        /// node::core::message::ReunionMessage as JSON.
+        #[prost(bytes, tag = "17")]
+        Reunion(::prost::alloc::vec::Vec<u8>),
     }
 }
 /// Generated client implementations.

@@ -10,6 +10,7 @@ mod pending_operations;
 mod plan_requests;
 mod quarantine;
 mod records;
+mod rejoin;
 mod status_section;
 mod transition;
 
@@ -23,5 +24,6 @@ pub(super) use pending_operations::PendingOperation;
 pub(super) use plan_requests::{Planning, Urgency};
 pub(super) use quarantine::{Quarantines, Stage as QuarantineStage};
 pub(super) use records::Records;
+pub(super) use rejoin::Reunion;
 pub(super) use status_section::StatusSection;
 pub(super) use transition::Transition;

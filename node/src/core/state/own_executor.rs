@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{Authority, ExecutorReport, Generation, NodeId, Term};
+use model::{Authority, ExecutorCommand, ExecutorReport, Generation, NodeId, Term};
 
 /// Results of this node's executor that may wait for a DC. Each is one per resource and operation at
 /// most; the executor keeps them all, so what is dropped here comes back with the next join.
@@ -17,9 +17,11 @@ pub(in crate::core) struct OwnExecutor {
     alerted: u64,
     /// The DC must hear that it is there (again), and could not be told yet.
     is_news: bool,
-    /// It must stop what it runs, since this node's log is void, and no DC of the other has joined it
-    /// since; whether it keeps the highest authority that it has seen.
-    gives_way: Option<bool>,
+    /// The command to give way, if this node's log is void and no DC of the other log has joined the
+    /// executor since.
+    gives_way: Option<ExecutorCommand>,
+    /// This node had gone on alone with the log that is void.
+    has_served_alone: bool,
     /// Who commanded it last, under the highest authority: the DC of a node that takes no part in the
     /// log any more.
     dc: Option<(Authority, NodeId)>,
@@ -56,7 +58,9 @@ impl OwnExecutor {
     /// It has answered the join of a node that decides.
     pub(in crate::core) fn joined(&mut self, authority: Authority) {
         let is_latest = self.dc.is_some_and(|(heard, _)| heard <= authority);
-        self.gives_way = self.gives_way.filter(|_| !is_latest);
+        if is_latest {
+            (self.gives_way, self.has_served_alone) = (None, false);
+        }
     }
 
     /// Returns who commanded it last.
@@ -73,19 +77,32 @@ impl OwnExecutor {
         self.obeyed
     }
 
-    /// This node's log is void: the winner has started elsewhere what runs here. Returns whether the
-    /// executor keeps the highest authority that it has seen: the winner may have joined it already.
-    pub(in crate::core) fn give_way(&mut self, winner: NodeId) -> bool {
+    /// Records that this node's log is void, and returns the command for the executor. With
+    /// `keeps_resources` it stops nothing: the winner stops what runs twice.
+    pub(in crate::core) fn give_way(
+        &mut self,
+        winner: NodeId,
+        keeps_resources: bool,
+        has_served_alone: bool,
+    ) -> ExecutorCommand {
+        // the winner may have joined the executor already
         let keeps_authority = self.dc() == Some(winner);
-        self.gives_way = Some(keeps_authority);
+        let command =
+            ExecutorCommand::GiveWay { keeps_authority, only: keeps_resources.then(Vec::new) };
+        self.gives_way = Some(command.clone());
+        self.has_served_alone = keeps_resources && has_served_alone;
         self.dc = None;
         self.obeyed = Default::default();
-        keeps_authority
+        command
     }
 
-    /// Returns whether it must stop what it runs, and keeps its authority.
-    pub(in crate::core) fn gives_way(&self) -> Option<bool> {
-        self.gives_way
+    /// Returns the command to give way, if an executor that connects must hear it.
+    pub(in crate::core) fn gives_way(&self) -> Option<ExecutorCommand> {
+        self.gives_way.clone()
+    }
+
+    pub(in crate::core) fn has_served_alone(&self) -> bool {
+        self.has_served_alone
     }
 
     /// Tells, once, that alerts have not heard of a result.

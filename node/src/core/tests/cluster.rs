@@ -101,8 +101,53 @@ fn split_pair(writes: &[(u32, u32)]) -> Cluster {
     cluster
 }
 
+/// Returns the starts and stops on both nodes of a pair since the last call.
+fn take_starts_and_stops(cluster: &mut Cluster) -> Vec<String> {
+    let mut all = Vec::new();
+    for node in [NodeId(1), NodeId(2)] {
+        let done = std::mem::take(&mut cluster.host(node).executor.done).into_iter();
+        all.extend(
+            done.filter(|what| what.starts_with("st")).map(|what| format!("{what} n{node}")),
+        );
+    }
+    all
+}
+
 #[test]
-fn the_loser_of_a_split_stops_everything_before_the_winner_joins_it() {
+fn at_a_reunion_each_resource_stays_where_it_ran_all_the_time() {
+    for winner in [1, 2] {
+        let mut cluster = split_pair(&[(winner, 1)]);
+        let before = take_starts_and_stops(&mut cluster);
+        assert_eq!(before, ["start a n1", "start b n1", "start b n2", "start a n2"]);
+        cluster.held.clear();
+        cluster.view(&[NodeId(1), NodeId(2)], true);
+        cluster.run(10_000);
+        assert_eq!(cluster.dc(), NodeId(winner));
+        assert_eq!(take_starts_and_stops(&mut cluster), ["stop b n1", "stop a n2"]);
+    }
+}
+
+#[test]
+fn a_node_that_stood_still_stops_what_the_other_one_has_taken_over() {
+    let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
+    let (paused, other) = (cluster.home("a")[0], cluster.home("b")[0]);
+    cluster.held.extend([(paused, other), (other, paused)]);
+    cluster.host(paused).stalled = true;
+    cluster.view(&[other], true);
+    cluster.run(3_000);
+    take_starts_and_stops(&mut cluster);
+    cluster.host(paused).stalled = false;
+    cluster.held.clear();
+    cluster.view(&[paused], true);
+    cluster.view(&[paused, other], true);
+    cluster.run(10_000);
+    let done = take_starts_and_stops(&mut cluster);
+    assert!(done.contains(&format!("stop a n{paused}")), "{done:?}");
+    assert!(!done.contains(&format!("start a n{other}")), "it is not restarted: {done:?}");
+}
+
+#[test]
+fn the_loser_of_a_split_takes_the_configuration_and_the_commands_of_the_winner() {
     for (winner, loser) in [(1, 2), (2, 1)] {
         let mut cluster = split_pair(&[(winner, 3), (loser, 1)]);
         let (winner, loser) = (NodeId(winner), NodeId(loser));
@@ -112,9 +157,6 @@ fn the_loser_of_a_split_stops_everything_before_the_winner_joins_it() {
             cluster.view(&[loser], true);
             cluster.run(500);
         }
-        for half in [winner, loser] {
-            cluster.host(half).executor.done.clear();
-        }
         cluster.held.clear();
         cluster.view(&[NodeId(1), NodeId(2)], true);
         cluster.run(10_000);
@@ -122,16 +164,6 @@ fn the_loser_of_a_split_stops_everything_before_the_winner_joins_it() {
         assert!(!has(&cluster, winner, &format!("w{}-0", loser.0)));
         assert_eq!(cluster.home("a").len(), 1);
         assert_eq!(cluster.home("b").len(), 1);
-        let done = &cluster.hosts[&loser].executor.done;
-        let first = done.iter().position(|what| what.starts_with("monitor"));
-        assert!(done.iter().take(2).all(|what| what.starts_with("stop")), "{done:?}");
-        assert!(first.is_none_or(|first| first >= 2), "{done:?}");
-        // where the winner had it, nothing was disturbed
-        let kept = &cluster.hosts[&winner].executor.done;
-        assert!(
-            !kept.iter().any(|what| what == "stop a" && cluster.home("a") == [winner]),
-            "{kept:?}"
-        );
         assert_eq!(cluster.core(winner).dc(), Some(winner));
         assert!(!cluster.core(winner).consensus().is_unlicensed(), "the pair is whole again");
     }
