@@ -174,6 +174,7 @@ impl NodeCore {
             Input::Token(token_ms) => {
                 self.settings.token_ms = token_ms;
                 self.tell_consensus(now, raft::Event::Token(token_ms));
+                self.tell_fencer(now, stonithd::core::Event::Token(token_ms));
                 out.push(Output::Executor(self.executor_policy()));
             }
             Input::Nodelist(nodelist) => {

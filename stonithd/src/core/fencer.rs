@@ -105,6 +105,7 @@ impl Fencer {
                 self.jobs.agent_ended(&self.context, run, result, out);
             }
             Event::Listen { until } => self.context.listens_until = until,
+            Event::Token(token_ms) => self.context.cluster.set_token(token_ms),
             Event::Tick => {}
         }
         self.advance(out);

@@ -48,6 +48,8 @@ pub enum Event {
     AgentEnded { run: u64, result: Result<String, String> },
     /// This node has stood still, so its view may be outdated. It switches no node off before this time.
     Listen { until: Monotonic },
+    /// The token has changed to this many milliseconds.
+    Token(u64),
     /// Time passed.
     Tick,
 }

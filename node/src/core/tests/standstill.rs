@@ -45,3 +45,26 @@ fn a_peer_that_stays_away_after_a_standstill_is_recovered() {
         }
     }
 }
+
+#[test]
+fn a_fencing_whose_delay_ends_during_a_standstill_waits_for_a_token() {
+    for is_back in [true, false] {
+        let mut cluster = Cluster::with(2, FENCED, &["a"]);
+        let delayed = "<primitive id='device'><instance_attributes id='i'>\
+            <nvpair id='d' name='pcmk_delay_base' value='3s'/></instance_attributes></primitive>";
+        cluster.change(ME, delayed);
+        cluster.run(2_000);
+        cluster.held.extend([(ME, PEER), (PEER, ME)]);
+        cluster.view(&[ME], true);
+        cluster.run(1_000);
+        cluster.now += 6 * TOKEN_MS;
+        cluster.run(TOKEN_MS - 100);
+        assert_eq!(cluster.fenced, [""; 0]);
+        if is_back {
+            cluster.held.clear();
+            cluster.view(&[ME, PEER], true);
+        }
+        cluster.run(5_000);
+        assert_eq!(cluster.fenced.is_empty(), is_back, "{:?}", cluster.fenced);
+    }
+}
