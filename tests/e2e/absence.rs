@@ -6,6 +6,9 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_paused_node_of_a_pair_does_not_fence_its_peer_when_it_wakes", || {
         World::tell_fenced(2, paused_node)
     }),
+    ("only_a_node_that_may_have_run_something_raises_an_alarm_after_unblock", || {
+        World::tell_formed(2, 1, unblocked)
+    }),
     ("a_token_that_cannot_work_is_refused_and_a_risky_one_is_reported", || {
         World::tell_formed(2, 1, short_tokens)
     }),
@@ -39,4 +42,33 @@ fn short_tokens(world: &mut World) -> Told {
     }
     world.does(0, "pcs cluster start --all --wait=60")?;
     world.until_says(0, "pcs status", &["a token of 50 ms cannot work", "uses 1000 ms instead"])
+}
+
+fn unblocked(world: &mut World) -> Told {
+    let cleanup = "pcs stonith history cleanup ser1";
+    world.does(0, "pcs resource create one ocf:test:journal")?;
+    world.until_idle(0)?;
+    world.does(0, "pcs cluster stop --all")?;
+    world.does(1, "pcs cluster start")?;
+    world.until_says(1, "pcs status", &["WITHOUT quorum"])?;
+    world.does(1, "pcs quorum unblock --force")?;
+    world.started_on(1, "one", 1)?;
+    world.does(0, "pcs cluster start")?;
+    world.online(1, 2)?;
+    world.until_idle(1)?;
+    for node in [0, 1] {
+        let status = world.does(node, "pcs status --full")?;
+        want(!status.stdout.contains("never off"), || status.stdout.clone())?;
+    }
+    world.host(0).cut(0)?;
+    world.until_says(1, "pcs status", &["UNSAFE"])?;
+    world.does(1, "pcs stonith confirm ser1 --force")?;
+    // the configuration of this node must be the one that counts
+    world.does(1, "pcs resource create two ocf:heartbeat:Dummy")?;
+    world.host(0).mend(0)?;
+    world.online(1, 2)?;
+    world.until_says(1, "pcs status", &["ser1 was never off", cleanup])?;
+    world.does(1, cleanup)?;
+    world.until_silent(0, "pcs status", "never off")?;
+    world.until_silent(1, "pcs status", "never off")
 }

@@ -225,7 +225,15 @@ impl NodeCore {
             );
             return Outcome::refused(ExitCode::Unsafe, text);
         }
-        self.tell_fencer(now, Event::Confirm { target, client });
+        let has_stopped = self.store.records().get(&node).is_some_and(|record| {
+            let is_empty = record.state == RecordState::Clean;
+            is_empty && Some(record.boot) == target.boot
+        });
+        let event = match has_stopped {
+            true => Event::ConfirmStopped { target, client },
+            false => Event::Confirm { target, client },
+        };
+        self.tell_fencer(now, event);
         Outcome::done()
     }
 

@@ -88,7 +88,8 @@ impl Fencer {
             }
             Event::Promises(promises) => self.context.self_fencing.take_promises(promises),
             Event::Wanted(nodes) => self.keep_wanted(&nodes, out),
-            Event::Confirm { target, client } => self.confirm(target, client, out),
+            Event::Confirm { target, client } => self.confirm(target, client, false, out),
+            Event::ConfirmStopped { target, client } => self.confirm(target, client, true, out),
             Event::Forget { target } => {
                 let message = Message::Forget { target };
                 out.send_to_all(self.context.cluster.others().chain([self.me()]), &message);

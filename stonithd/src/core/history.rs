@@ -51,6 +51,9 @@ pub struct Record {
     /// The fencing only cut off storage or network, and the target has returned or was unfenced since.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lifted: bool,
+    /// The target had stopped all its resources, so its return in the same boot is harmless.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_stopped: bool,
     /// Set if this record switches the devices of an earlier reboot on again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub completes: Option<FencingId>,
@@ -85,6 +88,18 @@ impl Record {
     /// Returns `true` if the record switches its target off and neither has ended nor waits for an operator.
     pub fn is_fencing(&self) -> bool {
         self.state == State::Pending && self.request.action.ends_boot()
+    }
+
+    /// Returns the warning about a wrong confirmation. It lasts until an operator deletes the record.
+    pub fn alarm(&self) -> Option<String> {
+        (self.refuted && !self.was_stopped).then(|| {
+            format!(
+                "{}; what ran there may have run twice. Check its data, then clear this warning with \
+                 'pcs stonith history cleanup {}'",
+                self.why_refuted(),
+                self.request.target.name
+            )
+        })
     }
 
     /// Says why it proves nothing, if its target was met again in the same boot.
@@ -162,14 +177,14 @@ impl History {
         ends
     }
 
-    /// A node runs in this boot: what proved that it was off proves nothing. Returns one such proof.
+    /// A node runs in this boot: what proved that it was off proves nothing. Returns the alarm of one such record.
     pub(super) fn refute(&mut self, node: NodeId, boot: BootId) -> Option<String> {
         let mut refuted = None;
         for Known { record, .. } in self.records.values_mut() {
             let target = &record.request.target;
             if record.proves_off() && (target.node, target.boot) == (Some(node), Some(boot)) {
                 record.refuted = true;
-                refuted = Some(record.proof.clone());
+                refuted = record.alarm().or(refuted);
             }
         }
         refuted

@@ -48,6 +48,8 @@ pub enum Event {
     AgentEnded { run: u64, result: Result<String, String> },
     /// This node has stood still, so its view may be outdated. It switches no node off before this time.
     Listen { until: Monotonic },
+    /// Like `Confirm`, for a target that had stopped all its resources and left in order. Its host may be on.
+    ConfirmStopped { target: Target, client: String },
     /// The token has changed to this many milliseconds.
     Token(u64),
     /// Time passed.

@@ -40,7 +40,8 @@ impl Fencer {
             && cluster.is_running(&record.request.target)
             && !cuts_storage(catalog, &record)
         {
-            record.refuted = true;
+            record.lifted = record.was_stopped;
+            record.refuted = !record.was_stopped;
         }
         let has_ended = self.store(&record, from == id.by, out);
         if (record.refuted || record.lifted) && !was_open {
@@ -90,15 +91,12 @@ impl Fencer {
             history.lift(|record| {
                 let Target { node, boot, .. } = record.request.target;
                 (node, boot) == (Some(member.id), Some(member.boot))
-                    && cuts_storage(catalog, record)
+                    && (cuts_storage(catalog, record) || record.was_stopped)
             });
-            let Some(proof) = history.refute(member.id, member.boot) else { continue };
+            let Some(alarm) = history.refute(member.id, member.boot) else { continue };
             // One member reports it for all.
             if members.keys().find(|node| **node != member.id) == Some(&cluster.me()) {
-                out.push(Effect::Warn(format!(
-                    "{} was never off, though it was confirmed off ({proof}); what ran there may have run twice",
-                    member.name
-                )));
+                out.push(Effect::Warn(alarm));
             }
         }
     }

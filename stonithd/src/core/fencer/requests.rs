@@ -107,7 +107,13 @@ impl Fencer {
     }
 
     /// Records an operator's statement that a node is off.
-    pub(super) fn confirm(&mut self, target: Target, client: String, out: &mut Outbox<'_>) {
+    pub(super) fn confirm(
+        &mut self,
+        target: Target,
+        client: String,
+        was_stopped: bool,
+        out: &mut Outbox<'_>,
+    ) {
         let proof = format!("an operator has confirmed with {client} that {} is off", target.name);
         let request = Request {
             target,
@@ -120,7 +126,7 @@ impl Fencer {
             tolerance_ms: 0,
         };
         let record = self.new_record(request, State::Done);
-        self.publish(Record { proof, ..record }, out);
+        self.publish(Record { proof, was_stopped, ..record }, out);
     }
 
     /// Turns the cluster's fencing into an operator's, on whichever member coordinates it.
@@ -221,6 +227,7 @@ impl Fencer {
             ended: None,
             refuted: false,
             lifted: false,
+            was_stopped: false,
             completes: None,
             disproved: Vec::new(),
             parameters: std::collections::BTreeMap::new(),
