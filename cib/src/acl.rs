@@ -41,13 +41,18 @@ pub enum Permissions {
 /// Users whom access lists do not bind, since they own the document's files.
 const ABOVE_LISTS: [&str; 2] = ["root", "hacluster"];
 
+/// Tells whether access lists never bind this user.
+pub fn is_exempt(user: &str) -> bool {
+    ABOVE_LISTS.contains(&user)
+}
+
 /// Where the grants of one user lie in one document: by the positions that lead to an element.
 pub type Grants = BTreeMap<Vec<usize>, Grant>;
 
 /// Returns what the document's lists grant a user who is in these groups, as if they were on; nothing
 /// for a user whom they do not bind.
 pub fn grants(document: &Element, user: &str, groups: &[String]) -> Option<Grants> {
-    (!ABOVE_LISTS.contains(&user)).then(|| marks(document, &listed(document, user, groups)))
+    (!is_exempt(user)).then(|| marks(document, &listed(document, user, groups)))
 }
 
 /// Reads the permissions that the document's lists give a user who is in these groups.
@@ -78,7 +83,7 @@ fn listed(document: &Element, user: &str, groups: &[String]) -> Vec<(Grant, Quer
 impl Permissions {
     /// Reads what the document's lists grant a user who is in these groups.
     pub fn of(document: &Element, user: &str, groups: &[String]) -> Self {
-        if ABOVE_LISTS.contains(&user) || !enabled(document) {
+        if is_exempt(user) || !enabled(document) {
             return Self::All;
         }
         let rules = listed(document, user, groups);
@@ -94,6 +99,16 @@ impl Permissions {
             Self::Listed { rules, .. } => {
                 let marks = marks(document, rules);
                 visible(document, &mut Vec::new(), None, &marks)
+            }
+        }
+    }
+
+    /// Tells whether every element of the configuration section may be changed.
+    pub fn may_write_configuration(&self, document: &Element) -> bool {
+        match self {
+            Self::All => true,
+            Self::Listed { rules, .. } => {
+                may_write("/cib/configuration", document, &marks(document, rules))
             }
         }
     }

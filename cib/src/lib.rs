@@ -12,6 +12,7 @@ pub mod patch;
 pub mod patch_words;
 pub mod path;
 pub mod resources;
+pub mod secrets;
 pub mod stream;
 mod texts;
 pub mod tree;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use crate::path::Path;
+use crate::secrets::Masking;
 use crate::tree::Element;
 
 /// Elements that only hold others; what is changed belongs to what has them.
@@ -23,10 +24,12 @@ const LETTERS_MAX: usize = 60;
 const RESOURCES: [&str; 5] = ["primitive", "group", "clone", "master", "bundle"];
 
 /// Says what a patchset changes in a document, a phrase each: `web: target-role=Stopped (was Started)`.
-pub fn in_words(before: &Element, patch: &Element) -> Vec<String> {
+/// Secrets are masked.
+pub fn in_words(before: &Element, patch: &Element, masking: &Masking<'_>) -> Vec<String> {
+    let values = Values { before, masking };
     let (moves, changes) = (moves(before, patch), patch.children_named("change"));
     let mut phrases: Vec<String> =
-        changes.filter_map(|change| phrase(before, change, &moves)).collect();
+        changes.filter_map(|change| phrase(&values, change, &moves)).collect();
     phrases.extend(moves.into_values());
     phrases
 }
@@ -82,72 +85,103 @@ fn moves<'a>(before: &'a Element, patch: &'a Element) -> BTreeMap<&'a str, Strin
     moved.collect()
 }
 
-fn phrase(before: &Element, change: &Element, moves: &BTreeMap<&str, String>) -> Option<String> {
+/// Formats the values of a change for display.
+struct Values<'a> {
+    before: &'a Element,
+    masking: &'a Masking<'a>,
+}
+
+impl<'a> Values<'a> {
+    /// Returns the elements from the root down to the end of a path.
+    fn along(&self, path: &Path) -> Vec<&'a Element> {
+        let paths = std::iter::successors(Some(path.clone()), |path| Some(path.split_last()?.0));
+        let mut elements: Vec<_> = paths.map_while(|path| path.find(self.before)).collect();
+        elements.reverse();
+        elements
+    }
+
+    /// Returns a value of an element's attribute, masked and shortened.
+    fn shown(&self, ancestors: &[&Element], element: &Element, attribute: (&str, &str)) -> String {
+        cut(&self.masking.value(self.before, ancestors, element, attribute))
+    }
+
+    /// Returns the name and the displayed value of a name-value pair.
+    fn pair<'e>(&self, ancestors: &[&Element], element: &'e Element) -> Option<(&'e str, String)> {
+        let name = Some(element).filter(|e| e.name() == "nvpair")?.get("name")?;
+        Some((
+            name,
+            self.shown(ancestors, element, ("value", element.get("value").unwrap_or_default())),
+        ))
+    }
+
+    /// Describes an element that is added or removed. A holder is described by its contents.
+    fn parts<'e>(
+        &self,
+        ancestors: &[&'e Element],
+        element: &'e Element,
+        describe: &impl Fn(&Element, Option<(&str, String)>) -> String,
+    ) -> String {
+        if !HOLDERS.contains(&element.name()) || element.children().next().is_none() {
+            return describe(element, self.pair(ancestors, element));
+        }
+        let ancestors = [ancestors, &[element]].concat();
+        let parts = element.children().map(|child| self.parts(&ancestors, child, describe));
+        parts.collect::<Vec<_>>().join(", ")
+    }
+}
+
+fn phrase(values: &Values<'_>, change: &Element, moves: &BTreeMap<&str, String>) -> Option<String> {
+    let before = values.before;
     let is_moved = |element: &Element| element.id().is_some_and(|id| moves.contains_key(id));
     let path = Path::parse(change.get("path").unwrap_or_default()).ok()?;
     match change.get("operation")? {
         "create" => {
             let made = change.children().next().filter(|made| !is_moved(made))?;
-            let parts = parts(made).into_iter().map(|part| match value(part) {
-                Some(set) => set,
+            let parts = values.parts(&values.along(&path), made, &|part, pair| match pair {
+                Some((name, value)) => format!("{name}={value}"),
                 None => format!("{} added", titled(part)),
             });
-            Some(format!("{}{}", owner(before, &path), parts.collect::<Vec<_>>().join(", ")))
+            Some(format!("{}{parts}", owner(before, &path)))
         }
         "delete" => {
             let gone = path.find(before).filter(|gone| !is_moved(gone))?;
             let (parent, _) = path.split_last()?;
-            let parts = parts(gone).into_iter().map(|part| {
-                match value(part).as_deref().and_then(|set| set.split_once('=')) {
-                    Some((name, was)) => format!("{name} removed (was {was})"),
-                    None => format!("{} removed", titled(part)),
-                }
+            let parts = values.parts(&values.along(&parent), gone, &|part, pair| match pair {
+                Some((name, was)) => format!("{name} removed (was {was})"),
+                None => format!("{} removed", titled(part)),
             });
-            Some(format!("{}{}", owner(before, &parent), parts.collect::<Vec<_>>().join(", ")))
+            Some(format!("{}{parts}", owner(before, &parent)))
         }
-        "modify" if path.len() > 1 => modified(before, &path, change),
+        "modify" if path.len() > 1 => modified(values, &path, change),
         _ => None,
     }
 }
 
-fn modified(before: &Element, path: &Path, change: &Element) -> Option<String> {
+fn modified(values: &Values<'_>, path: &Path, change: &Element) -> Option<String> {
+    let before = values.before;
     let old = path.find(before)?;
     let (parent, _) = path.split_last()?;
     let result = change.at(&["change-result"]).and_then(|result| result.children().next());
-    if let (Some(now), Some(was)) = (result.and_then(value), value(old)) {
-        let was = was.split_once('=').map_or("", |(_, was)| was);
-        return Some(format!("{}{now} (was {was})", owner(before, &parent)));
+    let ancestors = values.along(&parent);
+    let pair = |element| values.pair(&ancestors, element);
+    if let (Some((name, now)), Some((_, was))) = (result.and_then(pair), pair(old)) {
+        return Some(format!("{}{name}={now} (was {was})", owner(before, &parent)));
     }
     let attributes = change.children_named("change-list").flat_map(Element::children);
     let mut text = String::new();
     for attribute in attributes {
         let name = attribute.get("name")?;
-        let (now, was) = (attribute.get("value"), old.get(name));
+        let shown = |value| values.shown(&ancestors, old, (name, value));
+        let (now, was) = (attribute.get("value").map(shown), old.get(name).map(shown));
         let comma = if text.is_empty() { "" } else { ", " };
         // writing to a string does not fail
         let _written = match (now, was) {
-            (Some(now), Some(was)) => {
-                write!(text, "{comma}{name}={} (was {})", cut(now), cut(was))
-            }
-            (Some(now), None) => write!(text, "{comma}{name}={}", cut(now)),
-            (None, was) => write!(text, "{comma}{name} removed (was {})", cut(was.unwrap_or(""))),
+            (Some(now), Some(was)) => write!(text, "{comma}{name}={now} (was {was})"),
+            (Some(now), None) => write!(text, "{comma}{name}={now}"),
+            (None, was) => write!(text, "{comma}{name} removed (was {})", was.unwrap_or_default()),
         };
     }
     (!text.is_empty()).then(|| format!("{}: {text}", titled(old)))
-}
-
-/// What people see of an element that comes or goes: what is in it, if it only holds others.
-fn parts(element: &Element) -> Vec<&Element> {
-    let is_holder = HOLDERS.contains(&element.name()) && element.children().next().is_some();
-    if is_holder { element.children().flat_map(parts).collect() } else { vec![element] }
-}
-
-/// `NAME=VALUE` of a name-value pair.
-fn value(element: &Element) -> Option<String> {
-    let name = Some(element).filter(|e| e.name() == "nvpair")?.get("name")?;
-    let value =
-        if model::is_secret(name) { "******" } else { element.get("value").unwrap_or_default() };
-    Some(format!("{name}={}", cut(value)))
 }
 
 fn cut(value: &str) -> String {
@@ -193,9 +227,35 @@ fn owner(before: &Element, path: &Path) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::in_words;
+    use crate::secrets::Masking;
     use crate::tree::Element;
     use crate::{parse, patch};
+
+    /// Describes a change; every agent has the private parameter `pin`.
+    fn in_words(before: &Element, patch: &Element) -> Vec<String> {
+        super::in_words(before, patch, &Masking::new(|_| Some(["pin".to_owned()].into())))
+    }
+
+    #[test]
+    fn secrets_are_masked_by_metadata_and_by_shape() {
+        let document = |pin: &str, rest: &str| {
+            let text = format!(
+                r#"<cib><primitive id="v" class="ocf" type="V">{pin}</primitive>
+                <alert id="a"><recipient id="r" value="https://chat/{rest}"/></alert></cib>"#
+            );
+            parse(&text).unwrap()
+        };
+        let pin = r#"<instance_attributes id="i"><nvpair id="n" name="pin" value="1"/></instance_attributes>"#;
+        let (none, one) = (document("", "x"), document(pin, "x"));
+        let words =
+            |from: &Element, to: &Element| in_words(from, &patch::diff(from, to)).join("; ");
+        assert_eq!(words(&none, &one), "v: pin=******");
+        assert_eq!(words(&one, &none), "v: pin removed (was ******)");
+        assert_eq!(
+            words(&one, &document(&pin.replace('1', "2"), "y")),
+            "v: pin=****** (was ******); recipient r: value=https://chat/****** (was https://chat/******)"
+        );
+    }
 
     const BEFORE: &str = r#"<cib epoch="1"><configuration>
         <crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>

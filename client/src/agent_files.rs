@@ -6,7 +6,9 @@ use std::process::{Child, Command, Output, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
+use cib::secrets::{Masking, PrivateParameters};
 use model::OcfCode;
+use model::secret::Scrubber;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use pcs::agent::AgentName;
@@ -286,7 +288,9 @@ pub fn validate(name: &AgentName, parameters: &[(String, String)]) -> Option<Val
     // an agent that does not know the action has no objection
     let valid = matches!(done.status.code(), Some(0 | 3));
     let is_installed = done.status.code().map(OcfCode::from_code) != Some(OcfCode::NotInstalled);
-    Some(Validation { valid, is_installed, output: remarks(&done.stderr, parameters) })
+    let private =
+        if done.stderr.is_empty() { PrivateParameters::new() } else { private_parameters(name) };
+    Some(Validation { valid, is_installed, output: remarks(&done.stderr, parameters, &private) })
 }
 
 /// The node that a device is to fence as far as its agent knows while it checks options.
@@ -301,14 +305,13 @@ fn validate_device(name: &AgentName, parameters: &[(String, String)]) -> Option<
     let metadata = metadata(name).ok()?;
     let mut command = Command::new(program(name)?);
     command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).process_group(0);
-    let (name, value) = exec::fence_agent::QUIET_PYTHON;
-    command.env(name, value);
+    command.envs([exec::fence_agent::QUIET_PYTHON]);
     let options = validation_options(&metadata, parameters)?;
     let mut agent = command.spawn().ok()?;
     // an agent that has heard enough closes its input
     let _unread = agent.stdin.take()?.write_all(options.as_bytes());
     let Some(done) = within(PATIENCE, agent) else { return Some(silent()) };
-    let output = remarks(&done.stderr, parameters);
+    let output = remarks(&done.stderr, parameters, &private_parameters(name));
     Some(Validation { valid: done.status.success(), is_installed: true, output })
 }
 
@@ -342,15 +345,37 @@ fn silent() -> Validation {
 }
 
 /// Returns what an agent says about its options, without the passwords among them.
-fn remarks(text: &[u8], parameters: &[(String, String)]) -> Vec<String> {
-    let secrets: Vec<&String> = parameters
-        .iter()
-        .filter(|(name, value)| name.to_lowercase().contains("passw") && !value.is_empty())
-        .map(|(_, value)| value)
-        .collect();
-    let hide =
-        |line: String| secrets.iter().fold(line, |line, secret| line.replace(*secret, "******"));
-    lines_of(text).into_iter().map(hide).collect()
+fn remarks(
+    text: &[u8],
+    parameters: &[(String, String)],
+    private: &PrivateParameters,
+) -> Vec<String> {
+    let mut scrubber = Scrubber::default();
+    for (name, value) in parameters {
+        scrubber.learn(name, value, private.contains(name));
+    }
+    lines_of(text).iter().map(|line| scrubber.scrub(line)).collect()
+}
+
+/// Returns the parameters that an agent of this machine marks as secret; none if it gives no metadata.
+pub fn private_parameters(name: &AgentName) -> PrivateParameters {
+    let metadata = metadata(name).ok().and_then(|text| cib::parse(text.trim_start()).ok());
+    metadata.as_ref().map(cib::secrets::declared).unwrap_or_default()
+}
+
+/// Returns a masking that uses the agents of this machine, and the status section of `document` for agents that
+/// are installed only on other nodes.
+pub fn masking(document: &cib::Element) -> Masking<'_> {
+    Masking::new(|agent| {
+        let name = AgentName {
+            standard: agent.class.clone(),
+            provider: agent.provider.clone(),
+            kind: agent.kind.clone(),
+        };
+        let mut private = private_parameters(&name);
+        private.extend(cib::secrets::recorded(document, agent).unwrap_or_default());
+        Some(private)
+    })
 }
 
 /// Writes what a fence agent reads before it checks options; none when it has no such action.
@@ -413,7 +438,7 @@ mod tests {
             .map(|(name, value)| (name.to_owned(), value.to_owned()));
         let said = b"no option Passwd=secret\n\n ip=10.0.0.1 is wrong ";
         let shown = ["no option Passwd=******", "ip=10.0.0.1 is wrong"];
-        assert_eq!(super::remarks(said, &given), shown);
+        assert_eq!(super::remarks(said, &given, &Default::default()), shown);
     }
 
     #[test]

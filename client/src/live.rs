@@ -282,7 +282,7 @@ impl Live {
         self.runtime.block_on(async {
             let mut stream = self
                 .client
-                .watch(WatchRequest { caller: None })
+                .watch(WatchRequest { caller: Some(self.caller.clone()) })
                 .await
                 .map_err(failed)?
                 .into_inner();

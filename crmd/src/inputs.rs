@@ -127,7 +127,7 @@ impl Inputs {
     }
 
     fn write(&self, path: &Path, bytes: &[u8]) -> Result<(), InputError> {
-        files::replace(path, bytes, Keeping::INPUT)
+        files::replace(path, bytes, exec::group_access::inherited(path, Keeping::INPUT))
             .map_err(|source| self.error("write", path, source))
     }
 

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use model::secret::Scrubber;
+
 use crate::environment::agent_environment;
 use crate::program::{Ending, Finished, Program};
 use crate::secrets::{MARK, SecretError, Secrets};
@@ -17,9 +19,8 @@ const QUOTED_MAX: usize = 300;
 #[derive(Clone, Default)]
 pub struct Parameters {
     all: Vec<(String, String)>,
-    /// Passwords, and what is kept out of the configuration; the longest first, since one may be a
-    /// part of another.
-    hidden: Vec<String>,
+    /// Knows the secrets among the values, including those that are kept out of the configuration.
+    hidden: Scrubber,
 }
 
 impl fmt::Debug for Parameters {
@@ -38,26 +39,26 @@ impl Parameters {
         device: &str,
         secrets: &Secrets,
     ) -> Result<Self, SecretError> {
-        let is_hidden = |(name, value): &(String, String)| value == MARK || model::is_secret(name);
-        let hidden: Vec<usize> =
-            all.iter().enumerate().filter(|(_, one)| is_hidden(one)).map(|(at, _)| at).collect();
+        let is_stored: Vec<bool> = all.iter().map(|(_, value)| value == MARK).collect();
         secrets.fill(device, all.iter_mut().map(|(name, value)| (&*name, value)))?;
-        let values = hidden.into_iter().filter_map(|at| all.get(at)).map(|(_, value)| value);
-        let mut hidden: Vec<String> = values.filter(|value| !value.is_empty()).cloned().collect();
-        hidden.sort_by_key(|value| std::cmp::Reverse(value.len()));
+        let mut hidden = Scrubber::default();
+        for ((name, value), is_stored) in all.iter().zip(is_stored) {
+            hidden.learn(name, value, is_stored);
+        }
         Ok(Self { all, hidden })
     }
 
     /// Returns what an agent is given to describe itself.
     pub fn metadata() -> Self {
-        Self { all: vec![("action".to_owned(), "metadata".to_owned())], hidden: Vec::new() }
+        Self {
+            all: vec![("action".to_owned(), "metadata".to_owned())],
+            hidden: Scrubber::default(),
+        }
     }
 
     /// Returns an agent's words without the hidden values, and not too many of them.
     pub fn quote(&self, words: &str) -> String {
-        let words =
-            self.hidden.iter().fold(words.to_owned(), |words, one| words.replace(one, "******"));
-        words.chars().take(QUOTED_MAX).collect()
+        self.hidden.scrub(words).chars().take(QUOTED_MAX).collect()
     }
 }
 

@@ -42,7 +42,7 @@ impl Keeping {
     pub const SECRET: Self = Self::with_mode(0o600);
     /// The configuration, which holds parameters and so passwords.
     pub const CONFIGURATION: Self = Self { owner: Owner::Cluster, ..Self::SECRET };
-    /// What members of haclient may read: saved inputs of the scheduler.
+    /// Saved inputs of the scheduler. [`crate::group_access`] decides whether the group keeps its access.
     pub const INPUT: Self = Self { mode: 0o640, owner: Owner::Cluster, synced: false };
     /// For root alone, and gone with the boot.
     pub const RUNTIME: Self = Self { synced: false, ..Self::SECRET };

@@ -8,6 +8,7 @@ mod environment;
 pub mod fence_agent;
 pub mod files;
 mod group;
+pub mod group_access;
 pub mod keep;
 pub mod log;
 pub mod notify;

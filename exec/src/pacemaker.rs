@@ -91,6 +91,14 @@ impl Settings {
             without_effect: Vec::new(),
             complaints: Vec::new(),
         };
+        // Only the usual directory is closed to the group while access lists are enabled.
+        if settings
+            .log_file
+            .as_ref()
+            .is_some_and(|log| log.parent() != paths.pacemaker_log().parent())
+        {
+            settings.log_mode = 0o600;
+        }
         let mut wrong = |name: &str, value: &str, right: &str| {
             complaints.push(format!("{name}={value} has no effect: use {right}"));
         };

@@ -119,6 +119,22 @@ impl Finished {
         }
     }
 
+    /// Returns a copy whose output has no secrets.
+    #[must_use]
+    pub fn scrubbed(&self, scrubber: &model::secret::Scrubber) -> Self {
+        let scrub = |captured: &Captured| {
+            let (text, mut scrubbed) = (scrubber.scrub(&captured.text()), Captured::default());
+            scrubbed.add(text.as_bytes(), 2 * text.len());
+            scrubbed
+        };
+        Self {
+            stdout: scrub(&self.stdout),
+            stderr: scrub(&self.stderr),
+            ending: self.ending.clone(),
+            ..*self
+        }
+    }
+
     /// Returns the agent's reason: the last `ocf-exit-reason:` line of its stderr.
     pub fn exit_reason(&self) -> Option<String> {
         exit_reason(&self.stderr.text())

@@ -224,28 +224,12 @@ impl Command {
 
 /// Says whether a value must not be shown: a password, a key, or a command line with one in it.
 fn is_secret(name: &str, value: &str) -> bool {
-    model::is_secret(name) || has_secret(value)
+    model::secret::mask(name, value, false) != value
 }
 
 /// Says whether a command line or an address has a password in it.
 pub(crate) fn has_secret(line: &str) -> bool {
-    let lower = line.to_lowercase();
-    let client = ["mysql", "mariadb", "redis", "ldapsearch", "mongo", "sshpass", "psql", "curl"]
-        .iter()
-        .any(|program| lower.contains(program));
-    let attached = |word: &str, option: &str| word.len() > option.len() && word.starts_with(option);
-    let words: Vec<&str> = line.split_whitespace().collect();
-    let by_option = words.iter().enumerate().any(|(at, word)| {
-        attached(word, "-p") || (["-a", "-w", "-u"].contains(word) && words.len() > at + 1)
-    });
-    ["password=", "passwd=", "pass=", "pwd=", "secret=", "--password ", "authorization:"]
-        .iter()
-        .any(|part| lower.contains(part))
-        || lower.split_once("://").is_some_and(|(_, rest)| {
-            let authority = rest.split('/').next().unwrap_or_default();
-            authority.split_once('@').is_some_and(|(user, _)| user.contains(':'))
-        })
-        || (client && by_option)
+    is_secret("", line)
 }
 
 /// Writes a word for a shell.

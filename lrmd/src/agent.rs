@@ -179,6 +179,30 @@ pub(crate) fn no_secrets(reason: String) -> Outcome {
     }
 }
 
+/// Returns a scrubber for the output of an operation's agent, which goes to the log and the status section.
+pub(crate) fn scrubber(
+    paths: &Paths,
+    operation: &Operation,
+    traits: Option<&crate::core::AgentTraits>,
+) -> model::secret::Scrubber {
+    let mut scrubber = model::secret::Scrubber::default();
+    let declared = traits.map(|traits| traits.parameters.as_slice()).unwrap_or_default();
+    for (name, value) in &operation.parameters {
+        if value != exec::secrets::MARK {
+            scrubber.learn(
+                name,
+                value,
+                declared.iter().any(|one| one.private && one.name == *name),
+            );
+        } else if let Ok(stored) =
+            exec::secrets::Secrets::below(&paths.secrets).read(operation.resource.as_str(), name)
+        {
+            scrubber.learn(name, &stored, true);
+        }
+    }
+    scrubber
+}
+
 /// Reads the end of an execution as a result.
 pub(crate) fn outcome(located: &Located, operation: &Operation, finished: &Finished) -> Outcome {
     const EACCES: i32 = 13;

@@ -244,9 +244,13 @@ impl Task {
         finished: &Finished,
         traits: tokio::task::JoinHandle<Option<Arc<crate::core::AgentTraits>>>,
     ) {
-        let outcome = agent::outcome(located, &self.operation, finished);
-        log_output(&self.operation, finished, &outcome);
-        if let Ok(Ok(Some(traits))) = tokio::time::timeout(METADATA_PATIENCE, traits).await {
+        let traits = tokio::time::timeout(METADATA_PATIENCE, traits).await;
+        let traits = traits.ok().and_then(Result::ok).flatten();
+        let finished =
+            finished.scrubbed(&agent::scrubber(&self.paths, &self.operation, traits.as_deref()));
+        let outcome = agent::outcome(located, &self.operation, &finished);
+        log_output(&self.operation, &finished, &outcome);
+        if let Some(traits) = traits {
             let agent = self.operation.agent.clone();
             self.send(Event::Described { agent, traits }).await;
         }

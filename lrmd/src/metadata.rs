@@ -114,6 +114,7 @@ pub fn traits(agent: &AgentSpec, metadata: &str) -> Result<AgentTraits, Metadata
     let root = cib::parse(metadata.trim_start())
         .map_err(|source| MetadataError::NotXml { agent: agent.clone(), source })?;
     let mut traits = AgentTraits::default();
+    let private = cib::secrets::declared(&root);
     for element in root.descendants() {
         match element.name() {
             "parameter" => traits.parameters.push(ParameterTraits {
@@ -121,7 +122,7 @@ pub fn traits(agent: &AgentSpec, metadata: &str) -> Result<AgentTraits, Metadata
                 unique: is_true(element.get("unique"))
                     || element.get("unique-group").is_some_and(|group| !group.is_empty()),
                 reloadable: is_true(element.get("reloadable")),
-                private: is_true(element.get("private")),
+                private: element.get("name").is_some_and(|name| private.contains(name)),
             }),
             "action" => match element.get("name") {
                 Some("reload-agent") => traits.reload = Reload::Agent,

@@ -37,6 +37,5 @@ pub use operation::{
 pub use paths::Paths;
 pub use safeguard::Safeguard;
 pub use score::{Score, leading_number};
-pub use secret::is_secret;
 pub use time::{Monotonic, WallTime};
 pub use view::{Member, View};

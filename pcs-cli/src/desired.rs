@@ -70,7 +70,8 @@ pub(crate) fn apply(context: &mut Context, words: &[String]) -> Cli {
     }
     context.push(&before, &after)?;
     context.print("Applied:");
-    context.print_lines(&plan_text::configuration(&plan::differences(&before, &after)));
+    let changes = plan::differences(&before, &after, &client::agent_files::masking(&after));
+    context.print_lines(&plan_text::configuration(&changes));
     context.wait_until_done(wait)
 }
 

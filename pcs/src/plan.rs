@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
+use cib::secrets::Masking;
 use model::WallTime;
 use pengine::PlannedAction;
 use pengine::explain::{About, Explained, Explanation, explain_into};
@@ -31,7 +32,7 @@ pub struct ElementChange {
     pub element: String,
     /// Its id.
     pub id: String,
-    /// `name=value`, of a name-value pair.
+    /// `name=value`, of a name-value pair. Secrets are masked.
     pub value: Option<String>,
 }
 
@@ -112,7 +113,9 @@ pub fn stage(
     now: WallTime,
     options: &pengine::Options,
 ) -> Stage {
-    stage_after(before, after, now, options, || Outlook::of(before, now, options))
+    stage_after(before, after, now, options, &Masking::without_metadata(), || {
+        Outlook::of(before, now, options)
+    })
 }
 
 /// As [`stage`]; `outlook` is asked last for what happens without the change, so that it can be
@@ -122,13 +125,14 @@ pub fn stage_after(
     after: &Element,
     now: WallTime,
     options: &pengine::Options,
+    masking: &Masking<'_>,
     outlook: impl FnOnce() -> Outlook,
 ) -> Stage {
     let new = explain_into(after, now, options, About::Actions, pengine::Tree::default());
     let times = plan_time::Times::of(after, &new.plan.graph);
     let schedule = plan_time::Schedule::of(&new.plan.graph, &times);
     let new_actions = consequences(&new, &schedule);
-    let configuration = differences(before, after);
+    let configuration = differences(before, after, masking);
     let old = outlook();
     let is_in = |list: &[Consequence], one: &Consequence| list.iter().any(|o| o.is_same(one));
     let prevented =
@@ -229,7 +233,7 @@ fn unshared<'a>(element: &'a Element, other: &Element) -> Vec<&'a Element> {
 }
 
 /// Returns which elements of the configuration differ; of what is new or gone the outermost only.
-pub fn differences(before: &Element, after: &Element) -> Vec<ElementChange> {
+pub fn differences(before: &Element, after: &Element, masking: &Masking<'_>) -> Vec<ElementChange> {
     let (mut old, mut new) = (Identified::new(), Identified::new());
     match (before.child("configuration"), after.child("configuration")) {
         (Some(before), Some(after)) => collect_apart((before, after), None, &mut old, &mut new),
@@ -238,6 +242,18 @@ pub fn differences(before: &Element, after: &Element) -> Vec<ElementChange> {
             after.into_iter().for_each(|element| collect(element, None, &mut new));
         }
     }
+    let change = |fate: Fate, id: &str, element: &Element| {
+        let (document, known) = if fate == Fate::Removed { (before, &old) } else { (after, &new) };
+        let value =
+            element.get("name").zip(element.get("value")).filter(|_| element.name() == "nvpair");
+        let value = value.map(|(name, value)| {
+            format!(
+                "{name}={}",
+                masking.value(document, &ancestors(known, id), element, ("value", value))
+            )
+        });
+        ElementChange { fate, element: element.name().to_owned(), id: id.to_owned(), value }
+    };
     let outermost = |one: &Identified<'_>, other: &Identified<'_>, fate: Fate| {
         one.iter()
             .filter(|(id, (_, around))| {
@@ -264,12 +280,15 @@ fn bare(element: &Element) -> Vec<String> {
     element.children().filter(|child| own_id(child).is_none()).map(Element::to_xml).collect()
 }
 
-fn change(fate: Fate, id: &str, element: &Element) -> ElementChange {
-    let value = match (element.get("name"), element.get("value")) {
-        (Some(name), Some(value)) if element.name() == "nvpair" => Some(format!("{name}={value}")),
-        _ => None,
-    };
-    ElementChange { fate, element: element.name().to_owned(), id: id.to_owned(), value }
+/// Returns the elements with ids around an element, the outermost first.
+fn ancestors<'a>(known: &Identified<'a>, id: &str) -> Vec<&'a Element> {
+    let around = |id: &str| known.get(known.get(id)?.1?).map(|(element, _)| *element);
+    // An invalid document may repeat an id, and the chain would then never end.
+    let chain =
+        std::iter::successors(around(id), |element| around(element.id()?)).take(known.len());
+    let mut ancestors: Vec<_> = chain.collect();
+    ancestors.reverse();
+    ancestors
 }
 
 #[cfg(test)]

@@ -86,7 +86,27 @@ impl Event {
             number: u64,
         }
         let Place { by, number } = serde_json::from_str(line).ok()?;
-        Some(Self { by: NodeId(by), number, line: line.to_owned() })
+        Some(Self { by: NodeId(by), number, line: line.to_owned() }.masked())
+    }
+
+    /// Masks secrets in a change of the configuration. Older versions recognised fewer of them, and their events
+    /// are still on disk and still come from nodes that are not upgraded.
+    #[must_use]
+    pub fn masked(mut self) -> Self {
+        if !self.line.contains(r#""kind":"changed""#) {
+            return self;
+        }
+        let Ok(Value::Object(mut fields)) = serde_json::from_str(&self.line) else { return self };
+        let texts = fields.iter_mut().flat_map(|(name, value)| match (name.as_str(), value) {
+            ("changes", Value::Array(changes)) => changes.as_mut_slice(),
+            ("text", text) => std::slice::from_mut(text),
+            _ => &mut [],
+        });
+        for text in texts {
+            *text = model::secret::mask_text(text.as_str().unwrap_or_default()).into();
+        }
+        self.line = Value::Object(fields).to_string();
+        self
     }
 
     /// Returns the node that joined, left or was lost with this event, when that was, and how it went.
@@ -176,6 +196,15 @@ pub fn is_about(text: &str, id: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_change_that_an_older_version_kept_is_masked() {
+        let line = r#"{"by":1,"changes":["v: api_token=NEW (was OLD)"],"kind":"changed","number":2,"text":"v: api_token=NEW (was OLD)"}"#;
+        assert_eq!(
+            Event::read(line).unwrap().line,
+            line.replace("NEW", "******").replace("OLD", "******")
+        );
+    }
 
     #[derive(Serialize)]
     struct What {

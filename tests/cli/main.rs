@@ -28,6 +28,7 @@ mod given_files;
 mod help;
 mod import;
 mod lost_nodes;
+mod masking;
 mod membership_files;
 mod monitor;
 mod monitor_page;

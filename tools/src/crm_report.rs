@@ -42,10 +42,7 @@ const SPECS: [Spec; 23] = [
 
 /// What the report has no choice about, and what to do instead.
 const FIXED: [(&str, &str); 6] = [
-    (
-        "mask",
-        "values that are called like a password are left out of the report, others can't be named",
-    ),
+    ("mask", "secrets are masked in the report, other values can't be named"),
     ("logfile", "the report has the cluster's own logs; add other files to it afterwards"),
     ("analyse", "logs are reported, not analysed; search in them"),
     ("no-logs", "the report has the cluster's own logs of the time"),
@@ -178,7 +175,7 @@ Usage: crm_report --from TIME [options] [DEST]
  -v, --version            Version information
 
 Nodes are those of corosync.conf and are asked through their pcsd, so -n, -u, -e, -D, -c and -C are
-accepted and not needed. Values that are called like a password are left out of the report.
+accepted and not needed. Secrets are masked in the report.
 'pcs cluster report' does the same.
 ";
 

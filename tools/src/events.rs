@@ -28,8 +28,11 @@ pub(super) fn run(arguments: &[String]) -> ExitCode {
     let followed = Live::connect("events").and_then(|mut live| {
         if is_text {
             let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-            // only root may read them; others still see what comes
-            for told in status::event_files::last(&paths.events_dir(), PAST).unwrap_or_default() {
+            // Only root may read past events, and access lists do not filter them.
+            let is_exempt =
+                std::env::var("CIB_user").ok().is_none_or(|user| cib::acl::is_exempt(&user));
+            let past = is_exempt.then(|| status::event_files::last(&paths.events_dir(), PAST).ok());
+            for told in past.flatten().unwrap_or_default() {
                 say(&told.line());
             }
         }

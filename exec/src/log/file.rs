@@ -25,12 +25,24 @@ pub fn open(path: &Path, keeping: Keeping) -> io::Result<File> {
     let directory = path.parent().unwrap_or(Path::new("/"));
     let shared = keeping.mode & 0o070 != 0;
     files::make_directory(directory, if shared { 0o770 } else { 0o700 }, keeping.owner)?;
+    let keeping = crate::group_access::inherited(path, keeping);
     let is_new = fs::symlink_metadata(path).is_err();
     let file = OpenOptions::new().append(true).create(true).mode(keeping.mode).open(path)?;
     if is_new {
         files::correct(path, keeping.mode, keeping.owner)?;
     }
     Ok(file)
+}
+
+/// Returns the paths of a log and of its rotated files, the newest first.
+pub fn with_former(path: &Path) -> impl Iterator<Item = PathBuf> {
+    std::iter::once(path.to_owned()).chain((1..=FORMER_MAX).map(|number| former(path, number)))
+}
+
+fn former(path: &Path, number: u32) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(format!(".{number}"));
+    name.into()
 }
 
 /// The file as a place for lines.
@@ -96,9 +108,7 @@ impl LogFile {
     }
 
     fn former(&self, number: u32) -> PathBuf {
-        let mut name = self.path.clone().into_os_string();
-        name.push(format!(".{number}"));
-        name.into()
+        former(&self.path, number)
     }
 }
 

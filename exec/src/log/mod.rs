@@ -19,7 +19,7 @@ use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::{Layer, SubscriberExt as _};
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-pub use file::open;
+pub use file::{open, with_former};
 
 use crate::files::{Keeping, Owner};
 use crate::pacemaker::Settings;

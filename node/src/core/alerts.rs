@@ -183,6 +183,13 @@ fn call(
     }
     let mut environment = values("instance_attributes");
     environment.extend(happened.environment());
+    // A script gets the real value. Our own alerts send it out of the cluster.
+    if let Happened::Attribute { name, value, .. } = happened
+        && alert.get("path").is_some_and(|path| path.starts_with(OWN_ALERTS))
+    {
+        let masked = model::secret::mask(name, value, false).into_owned();
+        environment.insert("CRM_alert_attribute_value".to_owned(), masked);
+    }
     let address = recipient.and_then(|one| one.get("value")).unwrap_or_default();
     environment.insert("CRM_alert_recipient".to_owned(), address.to_owned());
     let timeout = meta.get("timeout").and_then(|text| text.parse().ok());

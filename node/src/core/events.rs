@@ -1,5 +1,6 @@
 //! What this node notes in the journal, and how members tell each other what they missed.
 
+use cib::secrets::{self, Masking};
 use crmd::core::Now;
 use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
@@ -8,12 +9,9 @@ use model::{NodeId, NodeName};
 use status::events::{Away, Event};
 
 use super::interface::Output;
-use super::journal::JournalMessage;
+use super::journal::{JournalMessage, describe_change};
 use super::message::PeerMessage;
 use super::node_core::NodeCore;
-
-/// Of one change of the configuration so many parts are listed.
-const PARTS_MAX: usize = 10;
 
 /// The parts of a longer patch are not looked at.
 const PATCH_BYTES_MAX: usize = 64 << 10;
@@ -84,22 +82,19 @@ impl NodeCore {
             return;
         }
         let patch = Some(&change.patch).filter(|patch| patch.len() <= PATCH_BYTES_MAX);
-        let mut changes = match patch.map(|patch| cib::parse(patch)) {
-            Some(Ok(patch)) => cib::patch_words::in_words(&before, &patch),
+        let changes = match patch.map(|patch| cib::parse(patch)) {
+            Some(Ok(patch)) => {
+                let masking = Masking::new(|agent| match agent.class.as_str() {
+                    "stonith" => self.journal.fence_secrets(&agent.kind),
+                    _ => secrets::recorded(&self.document(), agent),
+                });
+                cib::patch_words::in_words(&before, &patch, &masking)
+            }
             _ => vec!["a large part of it".to_owned()],
         };
-        if changes.is_empty() {
-            return;
+        if let Some(what) = describe_change(&change.author, &change.client, changes) {
+            self.note(JournalEntry { time: change.time, what }, out);
         }
-        let more = changes.len().saturating_sub(PARTS_MAX);
-        changes.truncate(PARTS_MAX);
-        let what = What::Changed {
-            user: change.author.clone(),
-            client: change.client.clone(),
-            changes,
-            more,
-        };
-        self.note(JournalEntry { time: change.time, what }, out);
     }
 
     /// A member is new, or what was sent to it may be lost: exchanges with it what one of both missed.
@@ -141,7 +136,7 @@ impl NodeCore {
                 }
             }
             JournalMessage::Events(events) => {
-                for event in events {
+                for event in events.into_iter().map(Event::masked) {
                     if self.journal.take(event.clone()) {
                         out.push(Output::Event(event));
                     }

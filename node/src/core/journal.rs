@@ -3,10 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crmd::core::journal::JournalEntry;
+use cib::secrets::PrivateParameters;
+use crmd::core::journal::{JournalEntry, What};
 use model::{NodeId, View, WallTime};
 use serde::{Deserialize, Serialize};
 use status::events::{Away, Event};
+use stonithd::core::device::AgentTraits;
 
 /// What a node can tell the others from memory: so many events, and no more than so many bytes.
 pub const KEPT_MAX: usize = 4_096;
@@ -14,6 +16,21 @@ const BYTES_MAX: usize = 1 << 20;
 
 /// Two nodes that notice the loss of a third one do so within this time.
 const SAME_LOSS_MS: i64 = 10_000;
+
+/// An event lists this many parts of a change of the configuration.
+const PARTS_MAX: usize = 10;
+
+/// Returns the event for a change of the configuration, or `None` if the change has no parts.
+pub fn describe_change(user: &str, client: &str, mut changes: Vec<String>) -> Option<What> {
+    let more = changes.len().saturating_sub(PARTS_MAX);
+    changes.truncate(PARTS_MAX);
+    (!changes.is_empty()).then(|| What::Changed {
+        user: user.to_owned(),
+        client: client.to_owned(),
+        changes,
+        more,
+    })
+}
 
 /// What members tell each other of the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,9 +56,21 @@ pub(super) struct Journal {
     /// Members that have all there was when they last said what they have. They hear of each event at once;
     /// the others would take it for the next one after the last that they have.
     up_to_date: BTreeSet<NodeId>,
+    /// The secret parameters of each fence agent. The status section has those of other agents.
+    fence_secrets: BTreeMap<String, PrivateParameters>,
 }
 
 impl Journal {
+    /// Remembers the secret parameters of a fence agent that gave its metadata.
+    pub(super) fn learn_secrets(&mut self, agent: &str, traits: Option<&AgentTraits>) {
+        self.fence_secrets.extend(traits.map(|traits| (agent.to_owned(), traits.private.clone())));
+    }
+
+    /// Returns the secret parameters of a fence agent, or `None` if its metadata is not known.
+    pub(super) fn fence_secrets(&self, agent: &str) -> Option<PrivateParameters> {
+        self.fence_secrets.get(agent).cloned()
+    }
+
     /// Notes an event of this node. Numbers follow the clock, so that one that has lost its files does not
     /// count anew.
     pub(super) fn note(&mut self, me: NodeId, entry: &JournalEntry) -> Event {
@@ -88,6 +117,7 @@ impl Journal {
     /// Takes up the events that this node kept on its disk; what it noted since follows them.
     pub(super) fn recall(&mut self, events: Vec<Event>) {
         let noted = std::mem::take(self);
+        self.fence_secrets = noted.fence_secrets;
         for event in events.into_iter().chain(noted.kept) {
             self.take(event);
         }
@@ -142,8 +172,6 @@ impl Journal {
 
 #[cfg(test)]
 mod tests {
-    use crmd::core::journal::What;
-
     use super::*;
 
     fn event(by: u32, number: u64) -> Event {

@@ -217,6 +217,7 @@ impl NodeCore {
                 self.tell_controller(now, crmd::core::Event::PlanFailed { plan, reason });
             }
             Input::FenceAgentDescribed { agent, traits } => {
+                self.journal.learn_secrets(&agent, traits.as_ref().ok());
                 self.tell_fencer(now, stonithd::core::Event::Described { agent, traits });
             }
             Input::FenceAgentInherited { run, origin } => {

@@ -108,6 +108,8 @@ async fn run(id: &str, call: AlertCall) -> Result<(), String> {
     let program = std::env::current_exe()
         .map_err(|error| format!("the alert {id} cannot run, this program is gone: {error}"))?;
     let mut environment = exec::agent_environment();
+    let mut scrubber = model::secret::Scrubber::default();
+    call.environment.iter().for_each(|(name, value)| scrubber.learn(name, value, false));
     environment.extend(call.environment);
     let mut arguments = vec!["as-user".to_owned(), USERS.join(",")];
     match call.path.strip_prefix(OWN_ALERTS) {
@@ -129,7 +131,7 @@ async fn run(id: &str, call: AlertCall) -> Result<(), String> {
     if finished.ending.code() == Some(0) {
         return Ok(());
     }
-    let why = exec::fence_agent::failure(&finished, &Parameters::default());
+    let why = exec::fence_agent::failure(&finished.scrubbed(&scrubber), &Parameters::default());
     Err(format!("the alert {id} ({}) failed: {why}", call.path))
 }
 

@@ -272,6 +272,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     large.spawn(scheduler_task(Scheduler::new(program), plan_requests, planned_sender));
     let (tool_sender, tool_inputs) = mpsc::channel(INBOX_MAX);
     let (showing, shown) = Showing::new(core.document_parts());
+    large.spawn(super::file_access::start(paths, shown.document.clone()));
     let beginning = Beginning {
         me: me.id,
         name: me.name.clone(),
@@ -339,7 +340,7 @@ fn make_directories(paths: &Paths) -> Result<(), Fatal> {
     Ok(())
 }
 
-/// Configurations, the log and saved inputs hold passwords. An earlier version let everybody read
+/// Configurations and the log hold passwords. An earlier version let everybody read
 /// them, so they are corrected at each start.
 fn close_to_others(paths: &Paths) {
     let log = paths.cib_dir().join("raft");
@@ -347,7 +348,6 @@ fn close_to_others(paths: &Paths) {
         (paths.cib_dir(), 0o750, Keeping::CONFIGURATION),
         (log.join("archive"), 0o700, Keeping::SECRET),
         (log, 0o700, Keeping::SECRET),
-        (paths.pengine_dir(), 0o750, Keeping::INPUT),
     ] {
         if let Err(error) = files::restrict(&directory, mode, keeping) {
             let directory = directory.display();

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot};
-use tokio_stream::wrappers::UnixListenerStream;
+use tokio_stream::wrappers::{ReceiverStream, UnixListenerStream};
 use tokio_stream::{Stream, StreamExt as _};
 use tonic::transport::Server;
 use tonic::{Request, Response, Status};
@@ -22,6 +22,7 @@ use wire::tools::{
 };
 
 use super::permit::{self, LocalUser};
+use super::restricted::{self, Visibility};
 use super::showing::Shown;
 use crate::core::message::{self, ToolId, ToolRequest};
 use crate::wire::{action_from_wire, attribute_request, change_from_wire, outcome_to_wire};
@@ -329,14 +330,18 @@ impl Cluster for Tools {
         } else {
             permit::may_change_status(&caller, &document)?;
         }
-        request.caller = Some(caller);
+        request.caller = Some(caller.clone());
         if request.verb == query {
             let name = (!request.name.is_empty()).then_some(request.name);
             let node = (request.node != "*").then_some(request.node);
             let (reply, answer) = oneshot::channel();
             let input = ToolInput::Attributes { node, name, reply };
             self.inputs.send(input).await.map_err(ending)?;
-            let found = answer.await.map_err(ending)?;
+            let mut found = answer.await.map_err(ending)?;
+            if let (Ok(found), Some(readable)) = (&mut found, permit::readable(&caller, &document)?)
+            {
+                restricted::filter_attributes(&document, &readable, found);
+            }
             return Ok(Response::new(crate::wire::attribute_reply(found)));
         }
         let (reply, answer) = oneshot::channel();
@@ -363,7 +368,14 @@ impl Cluster for Tools {
         permit::may_see_status(&caller, &document)?;
         let (reply, answer) = oneshot::channel();
         self.inputs.send(ToolInput::Info(reply)).await.map_err(ending)?;
-        Ok(Response::new(Json { text: answer.await.map_err(ending)? }))
+        let mut text = answer.await.map_err(ending)?;
+        if let Some(readable) = permit::readable(&caller, &document)? {
+            let invalid = |error: serde_json::Error| Status::internal(error.to_string());
+            let mut info = serde_json::from_str(&text).map_err(invalid)?;
+            Visibility::of(&document, &readable).filter_info(&mut info);
+            text = serde_json::to_string(&info).map_err(invalid)?;
+        }
+        Ok(Response::new(Json { text }))
     }
 
     type WatchStream = Pin<Box<dyn Stream<Item = Result<Json, Status>> + Send>>;
@@ -373,12 +385,16 @@ impl Cluster for Tools {
         request: Request<WatchRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
         let peer = LocalUser::of(request.extensions())?;
-        let (caller, document) = self.admitted(peer, request.into_inner().caller).await?;
+        let (caller, document) = self.admitted(peer.clone(), request.into_inner().caller).await?;
         permit::may_see_status(&caller, &document)?;
+        if !cib::acl::is_exempt(&caller.user) {
+            let events = restricted::watch(peer, caller, document, &self.shown);
+            return Ok(Response::new(Box::pin(ReceiverStream::new(events))));
+        }
         let lines = tokio_stream::wrappers::BroadcastStream::new(self.shown.journal.subscribe());
         let stream = lines.map(|line| match line {
             Ok(text) => Ok(Json { text }),
-            Err(_lagged) => Err(Status::data_loss("too slow: some events were left out")),
+            Err(_lagged) => Err(restricted::lagged()),
         });
         Ok(Response::new(Box::pin(stream)))
     }

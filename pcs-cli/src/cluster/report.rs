@@ -1,18 +1,22 @@
 //! `pcs cluster report`: everything that is needed to understand what happened, of all nodes, in one
-//! archive. Passwords are left out.
+//! archive. Secrets are masked.
 
 use std::io::Write as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use cib::Element;
+use cib::secrets::Masking;
+use exec::secrets::Secrets;
 use jiff::civil::{DateTime, Time};
 use jiff::{Timestamp, ToSpan as _};
+use model::secret::{MASK, Scrubber};
 use pcs::cluster::protocol::Request;
-use regex::Regex;
 
 use crate::cluster::named;
+use crate::config::{self, checkpoint};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use client::cib_source;
@@ -81,7 +85,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
     let span = Span { from, to };
     if context.has("--local") && destination == "-" {
-        let packed = pack(&gather(span))?;
+        let packed = pack(&gather(context, span))?;
         let mut stdout = std::io::stdout().lock();
         let written = stdout.write_all(&packed).and_then(|()| stdout.flush());
         return written.or_else(|error| fail(format!("unable to write the report: {error}")));
@@ -94,7 +98,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if !hosts::paths().corosync_conf().exists() {
         return fail("cluster is not configured on this node");
     }
-    let packed = if context.has("--local") { pack(&gather(span))? } else { of_all(context, span)? };
+    let packed =
+        if context.has("--local") { pack(&gather(context, span))? } else { of_all(context, span)? };
     let written = replace_with_mode(Path::new(&file), &packed, 0o600);
     written.or_else(|error| fail(format!("unable to write '{file}': {error}")))?;
     progress(&format!("The report is in '{file}'"));
@@ -108,7 +113,7 @@ fn pack(files: &[Packed]) -> Cli<Vec<u8>> {
 }
 
 /// Gathers what every node has; one that can't be asked is named in the report.
-fn of_all(context: &Context, span: Span) -> Cli<Vec<u8>> {
+fn of_all(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
     let known = hosts::known_hosts()?;
     let (mut peers, mut missing) = (Vec::new(), Vec::new());
     for name in hosts::node_names(&hosts::local_conf(context)?) {
@@ -148,7 +153,7 @@ fn of_all(context: &Context, span: Span) -> Cli<Vec<u8>> {
     }
     if files.is_empty() {
         // the hosts of a cluster that is not authenticated; what is here is better than nothing
-        files = gather(span);
+        files = gather(context, span);
     }
     if !missing.is_empty() {
         files.push(Packed::public("missing.txt", missing.join("\n")));
@@ -158,41 +163,84 @@ fn of_all(context: &Context, span: Span) -> Cli<Vec<u8>> {
 }
 
 /// Gathers what this host has.
-fn gather(span: Span) -> Vec<Packed> {
+fn gather(context: &mut Context, span: Span) -> Vec<Packed> {
     let paths = hosts::paths();
-    let mask = Mask::new();
+    let running = checkpoint::running_document(context);
+    let masking = client::agent_files::masking(&running);
+    let (stored, inputs) = (paths.cib_dir().join("cib.xml"), inputs(span));
+    let documents = inputs.iter().map(|(_, path)| path.clone()).chain(checkpoint::files());
+    let scrubber = known_secrets(&masking, &running, documents.chain([stored.clone()]));
+    let masked =
+        |path: &Path| cib_source::read(path).map(|document| masking.document(&document, &scrubber));
     let mut files = vec![Packed::public("host.txt", about_host())];
     let mut add = |name: &str, text: String| files.push(Packed::public(name, text));
-    let plain =
-        [("corosync.conf", paths.corosync_conf()), ("cib.xml", paths.cib_dir().join("cib.xml"))];
-    for (name, path) in plain {
-        match std::fs::read_to_string(&path) {
-            Ok(text) => add(name, mask.hide(&text)),
-            Err(error) => add(&format!("{name}.missing"), format!("{}: {error}\n", path.display())),
+    match std::fs::read_to_string(paths.corosync_conf()) {
+        Ok(text) => add("corosync.conf", without_key(&text)),
+        Err(error) => {
+            add("corosync.conf.missing", format!("{}: {error}\n", paths.corosync_conf().display()))
         }
     }
+    let stored = masked(&stored);
+    match &stored {
+        Ok(document) => add("cib.xml", document.to_xml()),
+        Err(error) => add("cib.xml.missing", format!("{}\n", scrubber.scrub(&error.chain()))),
+    }
+    let configuration = match stored {
+        Ok(stored) if running.child("configuration").is_none() => stored,
+        _ => masking.document(&running, &scrubber),
+    };
+    add("config.txt", config::document(&configuration).join("\n") + "\n");
     for (name, path) in [("pacemaker.log", paths.pacemaker_log()), ("pcsd.log", paths.pcsd_log())] {
         // the newest of the former ones, since a large log has just given its name to a new one
-        let mut former = path.clone().into_os_string();
-        former.push(".1");
-        let both = [former.into(), path].into_iter().flat_map(std::fs::read).collect::<Vec<_>>();
+        let newest: Vec<PathBuf> = exec::log::with_former(&path).take(2).collect();
+        let both = newest.iter().rev().flat_map(std::fs::read).collect::<Vec<_>>();
         if !both.is_empty() {
-            add(name, mask.hide(&within(&String::from_utf8_lossy(&both.concat()), span)));
+            add(name, scrubber.scrub(&within(&String::from_utf8_lossy(&both.concat()), span)));
         }
     }
-    let commands: [(&str, &[&str]); 4] = [
+    let commands: [(&str, &[&str]); 3] = [
         ("status.txt", &["status", "--full"]),
         ("quorum.txt", &["quorum", "status"]),
-        ("config.txt", &["config"]),
         ("failures.txt", &["resource", "failcount", "--full"]),
     ];
     for (name, words) in commands {
-        add(name, mask.hide(&said(words)));
+        add(name, scrubber.scrub(&said(words)));
     }
-    for (name, text) in inputs(span) {
-        add(&name, mask.hide(&text));
+    for (name, path) in inputs {
+        if let Ok(document) = masked(&path) {
+            add(&name, document.to_xml());
+        }
     }
     files
+}
+
+/// Collects the present and former secrets of this host, because a log may repeat any of them.
+fn known_secrets(
+    masking: &Masking<'_>,
+    running: &Element,
+    documents: impl Iterator<Item = PathBuf>,
+) -> Scrubber {
+    let mut scrubber = Scrubber::default();
+    masking.teach(running, &mut scrubber);
+    for document in documents.filter_map(|path| cib_source::read(&path).ok()) {
+        masking.teach(&document, &mut scrubber);
+    }
+    let stored = Secrets::below(hosts::paths().secrets_dir());
+    for (resource, parameter) in stored.all() {
+        scrubber.learn(&parameter, &stored.read(&resource, &parameter).unwrap_or_default(), true);
+    }
+    scrubber
+}
+
+/// Masks the cluster's key, which corosync.conf may contain.
+fn without_key(conf: &str) -> String {
+    let mask = |line: &str| match line.split_once(':') {
+        Some((name, _)) if name.trim_start_matches(['#', ' ', '\t']).trim_end() == "key" => {
+            format!("{name}: {MASK}\n")
+        }
+        _ => model::secret::mask_text(line),
+    };
+    conf.split_inclusive('\n').map(mask).collect()
 }
 
 fn about_host() -> String {
@@ -224,10 +272,10 @@ fn said(words: &[&str]) -> String {
     }
 }
 
-/// Returns the newest inputs of the scheduler of that time, unpacked.
-fn inputs(span: Span) -> Vec<(String, String)> {
+/// Returns the newest inputs of the scheduler of that time, each with its name in the report.
+fn inputs(span: Span) -> Vec<(String, PathBuf)> {
     let entries = std::fs::read_dir(hosts::paths().pengine_dir()).into_iter().flatten().flatten();
-    let mut found: Vec<(SystemTime, std::path::PathBuf)> = entries
+    let mut found: Vec<(SystemTime, PathBuf)> = entries
         .filter_map(|entry| Some((entry.metadata().ok()?.modified().ok()?, entry.path())))
         .filter(|(time, path)| span.has(*time) && path.extension().is_some_and(|e| e == "bz2"))
         .collect();
@@ -237,7 +285,7 @@ fn inputs(span: Span) -> Vec<(String, String)> {
         .into_iter()
         .filter_map(|(_, path)| {
             let name = path.file_stem()?.to_string_lossy().into_owned();
-            Some((format!("pengine/{name}.xml"), cib_source::read_text(&path).ok()?))
+            Some((format!("pengine/{name}.xml"), path))
         })
         .collect()
 }
@@ -258,56 +306,14 @@ fn within(log: &str, span: Span) -> String {
     text
 }
 
-/// Hides the values of what is called like a secret.
-struct Mask(Option<Regex>);
-
-impl Mask {
-    fn new() -> Self {
-        let word = format!("(?i-u:{})", model::secret::WORDS.join("|"));
-        let named = format!(r#"name="[^"]*{word}[^"]*""#);
-        let others = r#"(?:\s+[A-Za-z-]+="[^"]*")*\s+"#;
-        // as in `name="passwd" value="…"`, `value="…" name="passwd"` and `passwd=…`, and the cluster's key, which may
-        // stand in corosync.conf
-        let kinds = [
-            format!(r#"(?<before>{named}{others}value=")[^"]*"#),
-            format!(r#"(?<first>value=")[^"]*(?<after>"{others}{named})"#),
-            format!(r#"(?<setting>{word}[A-Za-z_]*\s*[=:]\s*)("[^"]*"|[^"\s]+)"#),
-            r"(?m:^(?<key>[ \t]*key[ \t]*:[ \t]*)\S.*$)".to_owned(),
-        ];
-        Self(Regex::new(&kinds.join("|")).ok())
-    }
-
-    fn hide(&self, text: &str) -> String {
-        self.0.as_ref().map_or_else(String::new, |names| {
-            let hidden = "${before}${first}${setting}${key}******${after}";
-            names.replace_all(text, hidden).into_owned()
-        })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn passwords_are_hidden_wherever_they_stand() {
-        let mask = Mask::new();
-        let check = |text: &str, hidden: &str| assert_eq!(mask.hide(text), hidden);
-        check(
-            r#"<nvpair id="x" name="passwd" value="s3cret"/>"#,
-            r#"<nvpair id="x" name="passwd" value="******"/>"#,
-        );
-        check("password=s3cret user=a", "password=****** user=a");
-        check(
-            r#"<nvpair value="two words" id="x" name="y"/><nvpair value="two words" id="z" name="Passwd"/>"#,
-            r#"<nvpair value="two words" id="x" name="y"/><nvpair value="******" id="z" name="Passwd"/>"#,
-        );
-        check(
-            r#"name="webhook_authorization" value="Bearer abc" id="i""#,
-            r#"name="webhook_authorization" value="******" id="i""#,
-        );
-        check("totem {\n    key: s3cret\n", "totem {\n    key: ******\n");
-        check(r#"name="ip" value="10.0.0.1""#, r#"name="ip" value="10.0.0.1""#);
+    fn the_key_in_corosync_conf_is_masked() {
+        let conf = "totem {\n    key: s3cret\n    token: 3000\n    keyfile: /k\n";
+        assert_eq!(without_key(conf), conf.replace("s3cret", MASK));
     }
 
     #[test]

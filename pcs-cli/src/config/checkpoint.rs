@@ -6,13 +6,15 @@ use std::path::PathBuf;
 use std::time::SystemTime;
 
 use cib::Element;
+use cib::secrets::Masking;
 use jiff::{Timestamp, Zoned};
+use model::secret::Scrubber;
 use serde_json::json;
 
 use crate::config;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
-use client::cib_source;
+use client::{agent_files, cib_source};
 
 /// Of the newest so many it is said who made them and what they changed: each must be read for that.
 const TOLD_MAX: usize = 30;
@@ -107,6 +109,8 @@ fn list(context: &mut Context) -> Cli {
         all.push((time, "live configuration".to_owned(), live));
     }
     let untold = all.len().saturating_sub(TOLD_MAX);
+    let running = running_document(context);
+    let masking = agent_files::masking(&running);
     let mut before = None;
     for (at, (time, name, path)) in all.into_iter().enumerate() {
         context.print(&format!("{name}: date {}", date(time)));
@@ -115,15 +119,57 @@ fn list(context: &mut Context) -> Cli {
         }
         let document = cib_source::read(&path).ok();
         if let Some(document) = &document {
-            context.print_lines(&change(before.as_ref(), document));
+            context.print_lines(&change(before.as_ref(), document, &masking));
         }
         before = document;
     }
     Ok(())
 }
 
+/// Returns the running cluster's document, whose status section knows the secrets of agents on other nodes. The
+/// document is empty if the cluster does not run here.
+pub(crate) fn running_document(context: &mut Context) -> Element {
+    context.cib().unwrap_or_else(|_| Element::new("cib"))
+}
+
+/// Returns the paths of all checkpoints that can be listed.
+pub(crate) fn files() -> Vec<PathBuf> {
+    checkpoints().unwrap_or_default().into_keys().map(path_of).collect()
+}
+
+/// Masks the secrets in documents, unless `--show-secrets` is given.
+fn masked<const N: usize>(context: &mut Context, documents: [&Element; N]) -> [Element; N] {
+    if context.has("--show-secrets") {
+        return documents.map(Element::clone);
+    }
+    let running = running_document(context);
+    let (masking, mut scrubber) = (agent_files::masking(&running), Scrubber::default());
+    documents.iter().for_each(|document| masking.teach(document, &mut scrubber));
+    documents.map(|document| masking.document(document, &scrubber))
+}
+
+/// Marks the values in `shown` that changed from `old` to `new` and look the same in `shown_old`.
+fn mark_changed_secrets([old, new]: [&Element; 2], shown_old: &Element, shown: &mut Element) {
+    fn values(document: &Element) -> BTreeMap<&str, &str> {
+        document
+            .descendants()
+            .filter_map(|element| element.id().zip(element.get("value")))
+            .collect()
+    }
+    let (old, shown_old) = (values(old), values(shown_old));
+    for (id, value) in values(new) {
+        if old.get(id).is_some_and(|old| *old != value)
+            && let Some(element) = shown.find_id_mut(id)
+            && let Some(same) =
+                shown_old.get(id).filter(|same| element.get("value") == Some(**same))
+        {
+            element.set("value", format!("{same}(changed)"));
+        }
+    }
+}
+
 /// Says who made a configuration, and what differs from the one before.
-fn change(before: Option<&Element>, after: &Element) -> Vec<String> {
+fn change(before: Option<&Element>, after: &Element, masking: &Masking<'_>) -> Vec<String> {
     let part = |word: &str, name: &str| {
         let value = after.get(name).filter(|value| !value.is_empty())?;
         Some(format!("{word}{value}"))
@@ -138,7 +184,7 @@ fn change(before: Option<&Element>, after: &Element) -> Vec<String> {
             side
         };
         let (before, after) = (side(before), side(after));
-        cib::patch_words::in_words(&before, &cib::patch::diff(&before, &after))
+        cib::patch_words::in_words(&before, &cib::patch::diff(&before, &after), masking)
     });
     let more = changes.len().saturating_sub(CHANGES_MAX);
     changes.truncate(CHANGES_MAX);
@@ -160,8 +206,8 @@ fn read(typed: &str, failure: &str) -> Cli<Element> {
 }
 
 fn view(context: &mut Context, number: &str) -> Cli {
-    context.supports(&[])?;
-    let document = read(number, "unable to read the checkpoint")?;
+    context.supports(&["--show-secrets"])?;
+    let [document] = masked(context, [&read(number, "unable to read the checkpoint")?]);
     let lines = config::document(&document);
     // the first line only parts the sections
     context.print_lines(lines.get(1..).unwrap_or_default());
@@ -169,20 +215,21 @@ fn view(context: &mut Context, number: &str) -> Cli {
 }
 
 fn diff(context: &mut Context, one: &str, other: &str) -> Cli {
-    context.supports(&["-f"])?;
+    context.supports(&["-f", "--show-secrets"])?;
     if one == other {
         return fail("cannot diff a checkpoint against itself");
     }
-    let mut side = |name: &str| -> Cli<(String, Vec<String>)> {
-        let (label, document) = if name == "live" {
-            ("live configuration".to_owned(), context.cib()?)
-        } else {
-            let document = read(name, &format!("unable to read checkpoint '{name}'"))?;
-            (format!("checkpoint {name}"), document)
-        };
-        Ok((label, config::document(&document)))
+    let mut side = |name: &str| -> Cli<(String, Element)> {
+        if name == "live" {
+            return Ok(("live configuration".to_owned(), context.cib()?));
+        }
+        let document = read(name, &format!("unable to read checkpoint '{name}'"))?;
+        Ok((format!("checkpoint {name}"), document))
     };
     let ((old_label, old), (new_label, new)) = (side(one)?, side(other)?);
+    let [shown_old, mut shown_new] = masked(context, [&old, &new]);
+    mark_changed_secrets([&old, &new], &shown_old, &mut shown_new);
+    let (old, new) = (config::document(&shown_old), config::document(&shown_new));
     context.print(&format!("Differences between {old_label} (-) and {new_label} (+):"));
     let mut lines = pcs::text_diff::lines(&old, &new);
     if std::io::stdout().is_terminal() {

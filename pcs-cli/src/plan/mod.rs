@@ -129,7 +129,8 @@ pub(crate) fn stage(before: &Element, after: &Element, is_last: bool) -> Stage {
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
         let beside = thread.spawn_scoped(scope, outlook);
-        plan::stage_after(before, after, now, &options, || match beside {
+        let masking = client::agent_files::masking(after);
+        plan::stage_after(before, after, now, &options, &masking, || match beside {
             Ok(beside) => beside.join().unwrap_or_else(|panic| resume_unwind(panic)),
             Err(_no_thread) => outlook(),
         })

@@ -28,6 +28,9 @@ pub struct AgentTraits {
     pub unfences: bool,
     /// Only the target itself can do that.
     pub on_target: bool,
+    /// The parameters whose values are secret.
+    #[serde(default)]
+    pub private: BTreeSet<String>,
 }
 
 impl AgentTraits {
@@ -58,6 +61,7 @@ impl AgentTraits {
             unfences: on
                 .is_some_and(|on| is_set(on.get("automatic")) || is_set(on.get("required"))),
             on_target: on.is_some_and(|on| is_set(on.get("on_target"))),
+            private: cib::secrets::declared(&root),
         })
     }
 }

@@ -226,6 +226,7 @@ impl World {
                             actions: BTreeSet::from(actions),
                             unfences: false,
                             on_target: false,
+                            private: BTreeSet::new(),
                         };
                         events.insert(0, (id, Event::Described { agent, traits: Ok(traits) }));
                     }
@@ -291,6 +292,7 @@ impl World {
             actions: BTreeSet::from(["on", "off"].map(str::to_owned)),
             unfences: true,
             on_target,
+            private: BTreeSet::new(),
         };
         self.cuts_storage = true;
         let ids: Vec<NodeId> = self.fencers.keys().copied().collect();

@@ -36,7 +36,9 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
     let node = node(context, &cib)?;
     let operation = operation(&cib, primitive, &node, action)?;
-    let secrets: BTreeSet<String> = secrets(&operation);
+    let mut secrets: BTreeSet<String> = secrets(&operation);
+    let private = client::agent_files::private_parameters(&AgentName::of(primitive));
+    secrets.extend(private.iter().map(|name| format!("OCF_RESKEY_{name}")));
     let inherited = match lrmd::by_hand::executor_environment() {
         Some(environment) => environment,
         None => {
@@ -63,7 +65,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     if full {
         let shown = call.program.environment.iter().map(|(name, value)| {
             let hidden = secrets.contains(name.as_str());
-            (name.clone(), if hidden { "******".to_owned() } else { value.clone() })
+            (name.clone(), if hidden { model::secret::MASK.to_owned() } else { value.clone() })
         });
         let shown: Vec<(String, String)> = shown.collect();
         super::print_environment(context, shown.iter().map(|(name, value)| (name, value)));

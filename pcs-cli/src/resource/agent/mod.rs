@@ -22,7 +22,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Prints an environment, one variable a line; a name that tells a secret hides its value.
+/// Prints an environment, one variable a line; secrets are masked.
 fn print_environment<'a>(
     context: &mut Context,
     environment: impl IntoIterator<Item = (&'a String, &'a String)>,
@@ -30,7 +30,7 @@ fn print_environment<'a>(
     context.print("  environment:");
     for (name, value) in environment {
         let parameter = name.strip_prefix("OCF_RESKEY_").unwrap_or(name);
-        let value = if model::is_secret(parameter) { "******" } else { value };
+        let value = model::secret::mask(parameter, value, false);
         context.print(&format!("    {name}={value}"));
     }
 }

@@ -1,0 +1,244 @@
+//! Secrets in a configuration: applies [`model::secret`] with the knowledge of each resource's agent.
+
+use std::borrow::Cow;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::AgentSpec;
+use model::secret::{self, Scrubber};
+
+use crate::tree::{Content, Element};
+
+/// The names of the parameters that an agent's metadata marks as secret.
+pub type PrivateParameters = BTreeSet<String>;
+
+/// Attributes with free text, which may repeat a secret.
+const FREE_TEXT: [&str; 4] = ["description", "exit-reason", "options", "run-command"];
+
+/// Reads the secret parameters from the metadata of a resource agent or fence agent.
+///
+/// OCF has the attribute `private`. Fence agents do not use it, but their `getopt` element names the kind of
+/// value, as in `--hexadecimal-kg=[key]`.
+pub fn declared(metadata: &Element) -> PrivateParameters {
+    let is_private = |parameter: &&Element| {
+        let option = parameter.child("getopt").and_then(|getopt| getopt.get("mixed"));
+        let kind = option
+            .and_then(|option| option.split_once("=["))
+            .map(|(_, kind)| kind.trim_end_matches(']'));
+        // The key of a SCSI reservation names a node.
+        let names_node = matches!(parameter.get("name"), Some("key" | "plug" | "port"));
+        parameter.get("private").is_some_and(model::is_true)
+            || parameter.child("content").and_then(|content| content.get("type"))
+                == Some("password")
+            || kind
+                .is_some_and(|kind| !names_node && (kind == "key" || secret::is_secret_name(kind)))
+    };
+    let parameters = metadata.descendants().filter(|element| element.name() == "parameter");
+    parameters
+        .filter(is_private)
+        .filter_map(|parameter| parameter.get("name"))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Returns an agent's secret parameters as the executors recorded them in the status section. Returns `None` if
+/// the agent has not completed an operation yet.
+pub fn recorded(document: &Element, agent: &AgentSpec) -> Option<PrivateParameters> {
+    let nodes = document.child("status")?.children();
+    let histories =
+        nodes.filter_map(|node| node.at(&["lrm", "lrm_resources"])).flat_map(Element::children);
+    let mut completed = histories
+        .filter(|history| {
+            history.get("type") == Some(&agent.kind)
+                && agent_named_by(history).as_ref() == Some(agent)
+        })
+        .flat_map(Element::children)
+        .filter(|operation| operation.get("op-status") == Some("0"))
+        .peekable();
+    completed.peek()?;
+    let lists = completed.filter_map(|operation| operation.get("op-secure-params"));
+    Some(lists.flat_map(str::split_whitespace).map(str::to_owned).collect())
+}
+
+fn agent_named_by(element: &Element) -> Option<AgentSpec> {
+    Some(AgentSpec {
+        class: element.get("class")?.to_owned(),
+        provider: element.get("provider").map(str::to_owned),
+        kind: element.get("type")?.to_owned(),
+    })
+}
+
+/// Returns the agent of the primitive or template whose instance attributes contain the last of `ancestors`.
+fn agent_around(document: &Element, ancestors: &[&Element]) -> Option<AgentSpec> {
+    ancestors.last().filter(|set| set.name() == "instance_attributes")?;
+    let resource =
+        ancestors.iter().rfind(|element| matches!(element.name(), "primitive" | "template"))?;
+    agent_named_by(resource).or_else(|| {
+        let templates = document.at(&["configuration", "resources"])?.children_named("template");
+        templates
+            .filter(|template| template.id() == resource.get("template"))
+            .find_map(agent_named_by)
+    })
+}
+
+type Lookup<'a> = Box<dyn Fn(&AgentSpec) -> Option<PrivateParameters> + 'a>;
+
+/// Masks the secrets in configurations.
+pub struct Masking<'a> {
+    lookup: Lookup<'a>,
+    agents: RefCell<BTreeMap<AgentSpec, Option<PrivateParameters>>>,
+}
+
+impl std::fmt::Debug for Masking<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Masking").field("agents", &self.agents).finish_non_exhaustive()
+    }
+}
+
+impl<'a> Masking<'a> {
+    /// Calls `lookup` at most once for each agent. If it returns `None`, all parameters of that agent are masked.
+    pub fn new(lookup: impl Fn(&AgentSpec) -> Option<PrivateParameters> + 'a) -> Self {
+        Self { lookup: Box::new(lookup), agents: RefCell::default() }
+    }
+
+    /// Masks by names and shapes only.
+    pub fn without_metadata() -> Self {
+        Self::new(|_| Some(PrivateParameters::new()))
+    }
+
+    /// Returns the name under which an attribute is judged, and whether an agent's metadata marks it.
+    fn classify<'e>(
+        &self,
+        document: &Element,
+        ancestors: &[&Element],
+        element: &'e Element,
+        attribute: &'e str,
+    ) -> (&'e str, bool) {
+        match (element.name(), attribute) {
+            ("nvpair", "value") => {
+                let name = element.get("name").unwrap_or_default();
+                let is_private = agent_around(document, ancestors).is_some_and(|agent| {
+                    let mut agents = self.agents.borrow_mut();
+                    let private =
+                        agents.entry(agent).or_insert_with_key(|agent| (self.lookup)(agent));
+                    private.as_ref().is_none_or(|private| private.contains(name))
+                });
+                (name, is_private)
+            }
+            ("expression", "value") => (element.get("attribute").unwrap_or_default(), false),
+            ("recipient", "value") => ("recipient", false),
+            _ => ("", false),
+        }
+    }
+
+    /// Masks a present or former value of an element's attribute. `ancestors` end with the element's parent.
+    pub fn value<'v>(
+        &self,
+        document: &Element,
+        ancestors: &[&Element],
+        element: &Element,
+        (attribute, value): (&str, &'v str),
+    ) -> Cow<'v, str> {
+        let (name, is_private) = self.classify(document, ancestors, element, attribute);
+        secret::mask(name, value, is_private)
+    }
+
+    /// Teaches a scrubber all secrets of a document.
+    pub fn teach(&self, document: &Element, scrubber: &mut Scrubber) {
+        self.teach_below(document, &mut vec![document], scrubber);
+    }
+
+    fn teach_below(&self, document: &Element, path: &mut Vec<&Element>, scrubber: &mut Scrubber) {
+        for child in path.last().copied().into_iter().flat_map(Element::children) {
+            if let Some(value) = child.get("value") {
+                let (name, is_private) = self.classify(document, path, child, "value");
+                scrubber.learn(name, value, is_private);
+            }
+            path.push(child);
+            self.teach_below(document, path, scrubber);
+            path.pop();
+        }
+    }
+
+    /// Returns a copy of a document with its secrets masked. The scrubber cleans descriptions, comments and the
+    /// messages of agents.
+    pub fn document(&self, document: &Element, scrubber: &Scrubber) -> Element {
+        self.copy(document, &mut Vec::new(), document, scrubber)
+    }
+
+    fn copy<'e>(
+        &self,
+        document: &Element,
+        ancestors: &mut Vec<&'e Element>,
+        element: &'e Element,
+        scrubber: &Scrubber,
+    ) -> Element {
+        let mut copy = element.without_content();
+        if let Some(value) = element.get("value") {
+            copy.set("value", self.value(document, ancestors, element, ("value", value)));
+        }
+        for attribute in FREE_TEXT {
+            if let Some(text) = element.get(attribute).filter(|text| !text.is_empty()) {
+                copy.set(attribute, scrubber.scrub(text));
+            }
+        }
+        ancestors.push(element);
+        for content in element.content() {
+            let content = match content {
+                Content::Element(child) => {
+                    Content::Element(self.copy(document, ancestors, child, scrubber).into())
+                }
+                Content::Text(text) => Content::Text(scrubber.scrub(text).into()),
+                Content::Comment(text) => Content::Comment(scrubber.scrub(text).into()),
+            };
+            copy.content_mut().push(content);
+        }
+        ancestors.pop();
+        copy
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::parse;
+
+    const DOCUMENT: &str = r#"<cib><configuration><resources>
+        <template id="t" class="ocf" provider="p" type="Vault"/>
+        <primitive id="a" template="t" description="pin is 4711"><instance_attributes id="ai">
+          <nvpair id="a1" name="pin" value="4711"/><nvpair id="a2" name="port" value="80"/></instance_attributes></primitive>
+        <primitive id="b" class="ocf" provider="p" type="New"><instance_attributes id="bi">
+          <nvpair id="b1" name="any" value="unknown"/></instance_attributes>
+          <meta_attributes id="bm"><nvpair id="b2" name="priority" value="1"/></meta_attributes></primitive>
+        </resources><alerts><alert id="w"><recipient id="r" value="https://chat/room"/></alert></alerts></configuration>
+        <status><node_state><lrm><lrm_resources><lrm_resource id="a" class="ocf" provider="p" type="Vault">
+          <lrm_rsc_op id="o" op-status="0" op-secure-params=" pin " exit-reason="4711 refused"/></lrm_resource>
+          <lrm_resource id="b" class="ocf" provider="p" type="New"><lrm_rsc_op id="p" op-status="-1"/></lrm_resource>
+        </lrm_resources></lrm></node_state></status></cib>"#;
+
+    #[test]
+    fn a_document_loses_private_parameters_and_all_those_of_an_unknown_agent() {
+        let document = parse(DOCUMENT).unwrap();
+        let masking = Masking::new(|agent| recorded(&document, agent));
+        let mut scrubber = Scrubber::default();
+        masking.teach(&document, &mut scrubber);
+        let expected = ["4711", "unknown", "room"]
+            .iter()
+            .fold(DOCUMENT.to_owned(), |text, secret| text.replace(secret, secret::MASK));
+        assert_eq!(masking.document(&document, &scrubber), parse(&expected).unwrap());
+    }
+
+    #[test]
+    fn metadata_of_both_kinds_of_agents_marks_secrets() {
+        let metadata = r#"<resource-agent><parameters><parameter name="pin" private="1"/>
+            <parameter name="user" private="0"/><parameter name="phrase"><content type="password"/></parameter>
+            <parameter name="hexadecimal_kg"><getopt mixed="--hexadecimal-kg=[key]"/></parameter>
+            <parameter name="plug"><getopt mixed="-n, --plug=[key]"/></parameter>
+            <parameter name="helper"><getopt mixed="-S, --password-script=[script]"/></parameter>
+            </parameters></resource-agent>"#;
+        assert_eq!(
+            Vec::from_iter(declared(&parse(metadata).unwrap())),
+            ["hexadecimal_kg", "phrase", "pin"]
+        );
+    }
+}

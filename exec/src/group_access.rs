@@ -1,0 +1,82 @@
+//! Access of the group haclient to the saved decisions and the daemons' logs.
+//!
+//! These files show the configuration without regard to access lists. So the group may read them only while
+//! access lists are disabled. The mode of a directory holds that state, and new files follow it.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+
+use model::Paths;
+
+use crate::files::{self, Keeping};
+use crate::pacemaker::Settings;
+
+/// The permissions of the owner.
+const OWNER_BITS: u32 = 0o700;
+
+fn is_closed(directory: &Path) -> bool {
+    fs::metadata(directory).is_ok_and(|about| about.permissions().mode() & 0o777 == OWNER_BITS)
+}
+
+/// Returns the permissions for a new file: in a closed directory, only its owner has any.
+pub fn inherited(file: &Path, keeping: Keeping) -> Keeping {
+    let mode =
+        if file.parent().is_some_and(is_closed) { keeping.mode & OWNER_BITS } else { keeping.mode };
+    Keeping { mode, ..keeping }
+}
+
+/// Closes the files to the group if access lists are enabled, and opens them again otherwise. Failures are logged.
+pub fn apply(paths: &Paths, settings: &Settings, has_access_lists: bool) {
+    let allowed = if has_access_lists { OWNER_BITS } else { 0o777 };
+    let report = |path: &Path, result: std::io::Result<()>| {
+        if let Err(error) = result {
+            tracing::warn!(%error, "cannot set the permissions of {}; check who can read it", path.display());
+        }
+    };
+    let restrict = |directory: &Path, directory_mode: u32, file_mode: u32| {
+        let keeping = Keeping { mode: file_mode & allowed, ..Keeping::INPUT };
+        report(directory, files::restrict(directory, directory_mode & allowed, keeping));
+    };
+    let (decisions, usual_log) = (paths.pengine_dir(), paths.pacemaker_log());
+    // Without access lists, the administrator's own modes for the logs stay.
+    if let Some(logs) = usual_log.parent().filter(|_| has_access_lists || is_closed(&decisions)) {
+        restrict(logs, 0o770, settings.log_mode);
+    }
+    restrict(&decisions, 0o750, Keeping::INPUT.mode);
+    let other_log = settings.log_file.as_deref().filter(|log| log.parent() != usual_log.parent());
+    for log in other_log.filter(|_| has_access_lists).into_iter().flat_map(crate::log::with_former)
+    {
+        if fs::symlink_metadata(&log).is_ok_and(|about| about.is_file()) {
+            report(&log, files::correct(&log, settings.log_mode, Keeping::INPUT.owner));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn old_and_new_files_follow_the_access_lists() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
+        let (input, log) = (paths.pengine_dir().join("pe-input-1.bz2"), paths.pacemaker_log());
+        let other_log = paths.at("/var/log/ha.log.1");
+        for file in [&input, &log, &other_log] {
+            files::replace(file, b"x", Keeping::with_mode(0o660)).unwrap();
+        }
+        let modes = || [input.parent().unwrap(), &input, log.parent().unwrap(), &log].map(mode);
+        let settings = Settings::read(&paths, []);
+        apply(&paths, &settings, true);
+        assert_eq!(modes(), [0o700, 0o600, 0o700, 0o600]);
+        assert_eq!(inherited(&input, Keeping::INPUT).mode, 0o600);
+        apply(&paths, &settings, false);
+        assert_eq!(modes(), [0o750, 0o640, 0o770, 0o660]);
+        assert_eq!(inherited(&input, Keeping::INPUT).mode, 0o640);
+        let elsewhere = [("PCMK_logfile".to_owned(), "/var/log/ha.log".to_owned())];
+        apply(&paths, &Settings::read(&paths, elsewhere), true);
+        assert_eq!(mode(&other_log), 0o600);
+    }
+}

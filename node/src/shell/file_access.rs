@@ -1,0 +1,43 @@
+//! Keeps the permissions of saved decisions and logs in step with the property `enable-acl`.
+
+use std::sync::Arc;
+
+use cib::{Element, Version};
+use exec::pacemaker::Settings;
+use model::Paths;
+use tokio::sync::watch;
+
+/// Sets the permissions for the stored configuration now, and returns a task that follows later changes.
+pub(super) fn start(
+    paths: &Paths,
+    mut documents: watch::Receiver<Arc<Element>>,
+) -> impl Future<Output = ()> + use<> {
+    let (paths, settings) = (paths.clone(), Settings::of_this_process(paths));
+    let stored = std::fs::read_to_string(paths.cib_dir().join("cib.xml"))
+        .ok()
+        .and_then(|text| cib::parse(&text).ok());
+    let mut is_closed = stored.as_ref().is_some_and(cib::acl::enabled);
+    exec::group_access::apply(&paths, &settings, is_closed);
+    let age = |document: &Element| {
+        let version = Version::of(document);
+        (version.admin_epoch, version.epoch)
+    };
+    let stored_age = stored.as_ref().map(age);
+    documents.mark_changed();
+    async move {
+        while documents.changed().await.is_ok() {
+            let document = Arc::clone(&documents.borrow_and_update());
+            // While the log is replayed, an old configuration without access lists must not open the files.
+            let must_close =
+                cib::acl::enabled(&document) || (is_closed && Some(age(&document)) < stored_age);
+            if must_close != is_closed {
+                is_closed = must_close;
+                let (paths, settings) = (paths.clone(), settings.clone());
+                let apply = move || exec::group_access::apply(&paths, &settings, must_close);
+                if tokio::task::spawn_blocking(apply).await.is_err() {
+                    return;
+                }
+            }
+        }
+    }
+}

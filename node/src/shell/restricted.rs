@@ -1,0 +1,342 @@
+//! Events, warnings and attributes as a user sees them whom the access lists restrict.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use cib::Element;
+use cib::acl::Permissions;
+use cib::secrets::{self, Masking};
+use crmd::core::journal::What;
+use model::{NodeId, WallTime};
+use serde_json::Value;
+use status::events::Event;
+use status::live::LiveInfo;
+use tokio::sync::broadcast::error::RecvError;
+use tokio::sync::mpsc;
+use tonic::Status;
+use wire::tools::{Caller, Json};
+
+use super::permit::{self, LocalUser};
+use super::showing::Shown;
+use crate::core::journal::describe_change;
+
+/// Elements whose ids appear in events and warnings.
+const NAMED: [&str; 11] = [
+    "primitive",
+    "group",
+    "clone",
+    "master",
+    "bundle",
+    "lrm_resource",
+    "alert",
+    "rsc_location",
+    "rsc_colocation",
+    "rsc_order",
+    "rsc_ticket",
+];
+
+/// The journal has its own buffer, so this one only decouples the two tasks.
+const EVENTS_MAX: usize = 16;
+
+/// The names that one user may see and may not see.
+#[derive(Debug, Default)]
+pub(super) struct Visibility {
+    /// Resources, constraints and alerts.
+    visible: BTreeSet<String>,
+    /// Resources, constraints, alerts, nodes and transient attributes.
+    hidden: BTreeSet<String>,
+}
+
+/// Returns the kind and name of each element that events may mention.
+fn names(document: &Element) -> BTreeSet<(&str, &str)> {
+    let status = document.child("status").into_iter().flat_map(Element::descendants);
+    let of_status = status.filter_map(|element| match element.name() {
+        "node_state" => Some(("node_state", element.get("uname")?)),
+        "nvpair" => Some(("nvpair", element.get("name")?)),
+        _ => None,
+    });
+    let named = document.descendants().filter(|element| NAMED.contains(&element.name()));
+    named.filter_map(|element| Some((element.name(), element.id()?))).chain(of_status).collect()
+}
+
+impl Visibility {
+    /// Compares a document with its readable part.
+    pub(super) fn of(document: &Element, readable: &Element) -> Self {
+        let (all, seen) = (names(document), names(readable));
+        let hidden: BTreeSet<String> =
+            all.difference(&seen).map(|(_, name)| (*name).to_owned()).collect();
+        let visible =
+            seen.iter().filter(|(kind, name)| NAMED.contains(kind) && !hidden.contains(*name));
+        Self { visible: visible.map(|(_, name)| (*name).to_owned()).collect(), hidden }
+    }
+
+    /// Tells whether a sentence mentions nothing that is hidden.
+    fn allows(&self, text: &str) -> bool {
+        !words(text).any(|word| self.hidden.contains(word))
+    }
+
+    /// Tells whether a sentence mentions a visible resource. A new resource may be in an event before it is in this
+    /// node's document, so it is not enough that the resource is not hidden.
+    fn knows_resource_in(&self, text: &str) -> bool {
+        words(text).any(|word| self.visible.contains(word))
+    }
+
+    /// Removes the warnings that mention something hidden.
+    pub(super) fn filter_info(&self, info: &mut LiveInfo) {
+        info.waiting.retain(|text| self.allows(text));
+        info.warnings.retain(|text| self.allows(text));
+        info.noted.retain(|text, _| self.allows(text));
+        info.since.retain(|text, _| self.allows(text));
+        info.fencings.retain(|fencing| self.allows(&fencing.target));
+        for fencing in &mut info.fencings {
+            fencing.devices.retain(|device| self.allows(device));
+            if !self.allows(&fencing.reason) {
+                fencing.reason.clear();
+            }
+        }
+    }
+
+    /// Returns the visible part of an event. Changes of the configuration are left to [`Watcher::change`].
+    fn filter_event(&self, line: &str) -> Option<String> {
+        let mut event: Value = serde_json::from_str(line).ok()?;
+        match serde_json::from_str(line) {
+            Ok(What::Changed { .. }) => return None,
+            Ok(What::Plan { plan, mut reasons, mut actions }) => {
+                let is_about_node = |action: &str| !action.contains(" on ");
+                let had_actions = !actions.is_empty();
+                actions.retain(|one| {
+                    self.allows(one) && (is_about_node(one) || self.knows_resource_in(one))
+                });
+                if had_actions && actions.is_empty() {
+                    return None;
+                }
+                reasons.retain(|reason| self.allows(reason));
+                if reasons.is_empty() {
+                    reasons.push("of something that the access lists hide".to_owned());
+                }
+                event["reasons"] = reasons.clone().into();
+                event["actions"] = actions.clone().into();
+                event["text"] = What::Plan { plan, reasons, actions }.to_string().into();
+            }
+            Ok(_) | Err(_) => {}
+        }
+        let resource = event.get("resource").and_then(Value::as_str);
+        let is_visible = self.allows(event.get("text")?.as_str()?)
+            && resource.is_none_or(|resource| self.knows_resource_in(resource));
+        is_visible.then(|| event.to_string())
+    }
+}
+
+/// Returns the words of a sentence, and the resource in words such as `db:1` and `fail-count-db#start_0`.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    let is_part = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
+    text.split(move |c| !is_part(c)).map(|word| word.trim_end_matches('.')).flat_map(|word| {
+        let prefixes = ["fail-count-", "last-failure-", "master-"];
+        std::iter::once(word)
+            .chain(prefixes.into_iter().find_map(|prefix| word.strip_prefix(prefix)))
+    })
+}
+
+/// Keeps the (node, name, value) attributes that are in the readable part of a document. An attribute that is
+/// not in the document, such as a private one, needs access to the node's whole state.
+pub(super) fn filter_attributes(
+    document: &Element,
+    readable: &Element,
+    found: &mut Vec<(String, String, String)>,
+) {
+    found.retain(|(node, name, _)| {
+        let mut states = document.child("status").into_iter().flat_map(Element::children);
+        let Some(state) = states.find(|state| state.get("uname") == Some(node)) else {
+            return false;
+        };
+        let mut seen = readable.child("status").into_iter().flat_map(Element::children);
+        seen.find(|seen| seen.id() == state.id()).is_some_and(|seen| {
+            seen == state
+                || seen
+                    .descendants()
+                    .any(|pair| pair.name() == "nvpair" && pair.get("name") == Some(name))
+        })
+    });
+}
+
+/// The state of one event stream. The access lists are read again whenever the configuration changes.
+struct Watcher {
+    peer: LocalUser,
+    caller: Caller,
+    document: Arc<Element>,
+    /// `None` while the access lists do not restrict the user.
+    visibility: Option<Visibility>,
+}
+
+impl Watcher {
+    /// Takes a newer document and returns the event for the visible part of its change, if the user is restricted.
+    fn update(&mut self, document: Arc<Element>, now: WallTime) -> Result<Option<String>, Status> {
+        let before = std::mem::replace(&mut self.document, document);
+        let is_changed = !is_same_configuration(&before, &self.document);
+        if is_changed {
+            self.caller = self.peer.caller(Some(self.caller.clone()), &self.document);
+        }
+        permit::may_see_status(&self.caller, &self.document)?;
+        let former = self.visibility.take();
+        let Some(readable) = permit::readable(&self.caller, &self.document)? else {
+            return Ok(None);
+        };
+        let mut visibility = Visibility::of(&self.document, &readable);
+        // Events about a deleted resource follow its deletion.
+        let present: BTreeSet<&str> = names(&readable).into_iter().map(|(_, name)| name).collect();
+        let formerly_hidden = former.into_iter().flat_map(|former| former.hidden);
+        visibility.hidden.extend(formerly_hidden.filter(|name| !present.contains(name.as_str())));
+        self.visibility = Some(visibility);
+        Ok(is_changed.then(|| self.change(&before, readable, now)).flatten())
+    }
+
+    /// Describes the difference between the readable parts of two configurations. The DC's event cannot be filtered,
+    /// because its phrases do not say which elements they describe.
+    fn change(&self, before: &Element, mut after: Element, now: WallTime) -> Option<String> {
+        let document = &self.document;
+        let mut before =
+            Permissions::of(document, &self.caller.user, &self.caller.groups).readable(before)?;
+        for side in [&mut before, &mut after] {
+            side.retain_children(|child| child.name() == "configuration");
+        }
+        let masking = Masking::new(|agent| secrets::recorded(document, agent));
+        let changes =
+            cib::patch_words::in_words(&before, &cib::patch::diff(&before, &after), &masking);
+        let field = |name: &str| document.get(name).unwrap_or_default();
+        let client = format!("{}/{}", field("update-origin"), field("update-client"));
+        let what = describe_change(field("update-user"), &client, changes)?;
+        let dc = NodeId(field("dc-uuid").parse().unwrap_or(0));
+        Some(Event::new(dc, u64::try_from(now.0).unwrap_or(0), now, &what, what.to_string()).line)
+    }
+
+    fn filter(&self, line: String) -> Option<String> {
+        match &self.visibility {
+            Some(visibility) => visibility.filter_event(&line),
+            None => Some(line),
+        }
+    }
+}
+
+fn is_same_configuration(one: &Element, other: &Element) -> bool {
+    ["admin_epoch", "epoch"].iter().all(|name| one.get(name) == other.get(name))
+}
+
+/// The error for a client that reads its events too slowly.
+pub(super) fn lagged() -> Status {
+    Status::data_loss("too slow: some events were left out")
+}
+
+/// Starts the event stream of a user whom access lists restrict now or may restrict later.
+pub(super) fn watch(
+    peer: LocalUser,
+    caller: Caller,
+    document: Arc<Element>,
+    shown: &Shown,
+) -> mpsc::Receiver<Result<Json, Status>> {
+    let (sender, receiver) = mpsc::channel(EVENTS_MAX);
+    let (mut journal, mut documents) = (shown.journal.subscribe(), shown.document.clone());
+    let mut watcher = Watcher { peer, caller, document, visibility: None };
+    let client = sender.clone();
+    let follow = async move {
+        let mut is_first = true;
+        loop {
+            let line = tokio::select! {
+                changed = documents.changed() => match changed {
+                    Ok(()) => None,
+                    Err(_ended) => return Ok(()),
+                },
+                line = journal.recv() => match line {
+                    Ok(line) => Some(line),
+                    Err(RecvError::Lagged(_)) => return Err(lagged()),
+                    Err(RecvError::Closed) => return Ok(()),
+                },
+                () = client.closed() => return Ok(()),
+            };
+            let document = Arc::clone(&documents.borrow_and_update());
+            let is_needed =
+                line.is_some() && (is_first || !Arc::ptr_eq(&document, &watcher.document));
+            let mut change = None;
+            if is_needed || !is_same_configuration(&document, &watcher.document) {
+                is_first = false;
+                let now = WallTime(jiff::Timestamp::now().as_millisecond());
+                // Groups may be looked up over the network, and a large document takes a while.
+                let updated =
+                    tokio::task::spawn_blocking(move || (watcher.update(document, now), watcher));
+                let (result, same) =
+                    updated.await.map_err(|error| Status::internal(error.to_string()))?;
+                (change, watcher) = (result?, same);
+            }
+            for text in change.into_iter().chain(line.and_then(|line| watcher.filter(line))) {
+                // The next round notices a client that has gone.
+                let _sent = client.send(Ok(Json { text })).await;
+            }
+        }
+    };
+    tokio::spawn(async move {
+        if let Err(status) = follow.await {
+            let _sent = sender.send(Err(status)).await;
+        }
+    });
+    receiver
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DOCUMENT: &str = r#"<cib><configuration><resources><primitive id="web"/><primitive id="db"/></resources>
+        </configuration><status><node_state id="1" uname="ser1"><nvpair id="a" name="load" value="1"/>
+        <nvpair id="b" name="site" value="x"/></node_state></status></cib>"#;
+
+    fn documents() -> [Element; 2] {
+        let readable = DOCUMENT
+            .replace(r#"<primitive id="db"/>"#, "")
+            .replace(r#"<nvpair id="b" name="site" value="x"/>"#, "");
+        [DOCUMENT, &readable].map(|text| cib::parse(text).unwrap())
+    }
+
+    #[test]
+    fn events_lose_hidden_and_unknown_resources() {
+        let [document, readable] = documents();
+        let visibility = Visibility::of(&document, &readable);
+        let shown = |what: What| {
+            visibility
+                .filter_event(&Event::new(NodeId(1), 1, WallTime(1), &what, what.to_string()).line)
+        };
+        let cleared = |id: &str| What::Cleared {
+            resource: id.into(),
+            node: "ser1".into(),
+            by: "plan".to_owned(),
+        };
+        assert_eq!(
+            ["web:0", "db:0", "new"].map(|id| shown(cleared(id)).is_some()),
+            [true, false, false]
+        );
+        let reasons = ["attribute fail-count-db#start_0 of ser1 changed", "ser2 is lost"]
+            .map(str::to_owned)
+            .into();
+        let actions = ["fence ser2", "stop db on ser1", "probe new on ser1", "start web on ser1"];
+        let line =
+            shown(What::Plan { plan: 1, reasons, actions: actions.map(str::to_owned).into() })
+                .unwrap();
+        assert!(line.contains("because ser2 is lost: fence ser2, start web on ser1\""), "{line}");
+        assert!(!line.contains("db") && !line.contains("new"), "{line}");
+    }
+
+    #[test]
+    fn warnings_and_attributes_lose_what_is_hidden() {
+        let [document, readable] = documents();
+        let mut info = LiveInfo {
+            waiting: vec!["stop of db".into(), "stop of web".into()],
+            ..LiveInfo::default()
+        };
+        Visibility::of(&document, &readable).filter_info(&mut info);
+        assert_eq!(info.waiting, ["stop of web"]);
+        let attribute = |name: &str| ("ser1".to_owned(), name.to_owned(), String::new());
+        let mut found = Vec::from(["load", "site", "private"].map(attribute));
+        filter_attributes(&document, &document, &mut found);
+        assert_eq!(found.len(), 3);
+        filter_attributes(&document, &readable, &mut found);
+        assert_eq!(found, [attribute("load")]);
+    }
+}
