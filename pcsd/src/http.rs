@@ -1,14 +1,15 @@
 //! The two doors: HTTPS for hosts, a unix socket for processes of this host.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::{Bytes, Incoming};
+use hyper::body::{Body as _, Bytes, Incoming};
 use hyper::header::{CONTENT_TYPE, COOKIE};
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
@@ -23,12 +24,35 @@ use crate::form::{Form, cookie};
 use crate::other_clients::Client;
 use crate::remote::{Origin, Remote, Reply};
 use crate::store::{self, StoreError};
+use crate::users::throttle::Source;
 
-/// Keys and configuration files are kilobytes, a document may be megabytes.
-const BODY_MAX: usize = 64 << 20;
+/// The limit of a request's headers, which are read before the sender is known.
+const HEADERS_MAX: usize = 32 << 10;
+
+/// The body of a refused request is discarded up to this size. If it stayed unread, the client might see a reset
+/// connection and not the refusal.
+const DISCARDED_MAX: u64 = 64 << 10;
 
 /// Every host of a large cluster at once, several times over.
 const CONNECTIONS_MAX: usize = 256;
+
+/// One source cannot take all connections.
+const CONNECTIONS_PER_SOURCE_MAX: usize = CONNECTIONS_MAX / 2;
+
+/// Counts the open connections of each source.
+#[derive(Debug, Default)]
+struct Sources(BTreeMap<Source, Weak<()>>);
+
+impl Sources {
+    /// Returns a guard that a new connection holds while it is open, or `None` if its source has too many.
+    fn admit(&mut self, source: Source) -> Option<Arc<()>> {
+        self.0.retain(|_, guard| guard.strong_count() > 0);
+        let guard = self.0.get(&source).and_then(Weak::upgrade).unwrap_or_default();
+        self.0.insert(source, Arc::downgrade(&guard));
+        (Arc::strong_count(&guard) <= CONNECTIONS_PER_SOURCE_MAX || source == Source::User(0))
+            .then_some(guard)
+    }
+}
 
 /// A client that has connected but says nothing holds a place no longer than this.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -75,22 +99,23 @@ pub(crate) fn listen_local(path: &Path) -> Result<UnixListener, StoreError> {
 
 /// Serves hosts until the end of the process.
 pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, remote: Arc<Remote>) {
-    let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let (places, mut sources) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Sources::default());
     while let Ok(place) = Arc::clone(&places).acquire_owned().await {
-        let stream = match listener.accept().await {
-            Ok((stream, _)) => stream,
+        let (stream, source) = match listener.accept().await {
+            Ok((stream, address)) => (stream, Source::Address(address.ip().to_canonical())),
             Err(error) => {
                 pause_after(&error).await;
                 continue;
             }
         };
+        let Some(guard) = sources.admit(source) else { continue };
         let (tls, remote) = (tls.clone(), Arc::clone(&remote));
         tokio::spawn(async move {
             drop(stream.set_nodelay(true));
             match tokio::time::timeout(PATIENCE, tls.accept(stream)).await {
-                Ok(Ok(stream)) => connection(stream, None, remote, place).await,
-                Ok(Err(error)) => tracing::debug!(%error, "no TLS"),
-                Err(_) => tracing::debug!("TLS took too long"),
+                Ok(Ok(stream)) => connection(stream, source, remote, (place, guard)).await,
+                Ok(Err(error)) => tracing::debug!(%error, from = %source, "no TLS"),
+                Err(_) => tracing::debug!(from = %source, "TLS took too long"),
             }
         });
     }
@@ -98,13 +123,14 @@ pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, remote: Arc<R
 
 /// Serves processes of this host until the end of the process.
 pub(crate) async fn serve_local(listener: UnixListener, remote: Arc<Remote>) {
-    let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let (places, mut sources) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Sources::default());
     while let Ok(place) = Arc::clone(&places).acquire_owned().await {
         match listener.accept().await {
             Ok((stream, _)) => {
                 let Ok(credentials) = stream.peer_cred() else { continue };
-                let uid = Some(credentials.uid());
-                tokio::spawn(connection(stream, uid, Arc::clone(&remote), place));
+                let source = Source::User(credentials.uid());
+                let Some(guard) = sources.admit(source) else { continue };
+                tokio::spawn(connection(stream, source, Arc::clone(&remote), (place, guard)));
             }
             Err(error) => pause_after(&error).await,
         }
@@ -119,19 +145,20 @@ async fn pause_after(error: &std::io::Error) {
 
 async fn connection<S>(
     stream: S,
-    uid: Option<u32>,
+    source: Source,
     remote: Arc<Remote>,
-    place: OwnedSemaphorePermit,
+    place: (OwnedSemaphorePermit, Arc<()>),
 ) where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let service = service_fn(move |request| {
         let remote = Arc::clone(&remote);
-        async move { Ok::<_, Infallible>(respond(answer(request, uid, &remote).await)) }
+        async move { Ok::<_, Infallible>(respond(answer(request, source, &remote).await)) }
     });
     let served = hyper::server::conn::http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(PATIENCE)
+        .max_buf_size(HEADERS_MAX)
         .serve_connection(TokioIo::new(stream), service)
         .await;
     if let Err(error) = served {
@@ -140,30 +167,43 @@ async fn connection<S>(
     drop(place);
 }
 
-async fn answer(request: Request<Incoming>, uid: Option<u32>, remote: &Arc<Remote>) -> Reply {
-    let (head, body) = request.into_parts();
+async fn answer(request: Request<Incoming>, source: Source, remote: &Arc<Remote>) -> Reply {
+    let (head, mut body) = request.into_parts();
     let Some(name) = head.uri.path().strip_prefix("/remote/") else {
         return Reply { status: 404, body: "pcsd answers below /remote/".to_owned() };
     };
-    let token = head
-        .headers
-        .get_all(COOKIE)
-        .iter()
-        .filter_map(|value| value.to_str().ok())
-        .find_map(|header| cookie(header, pcs::cluster::protocol::TOKEN_COOKIE))
-        .map(str::to_owned);
-    let origin = match uid {
-        Some(uid) => Origin::Local { uid, token },
-        None => Origin::Remote { token },
+    let cookie = |name: &str| {
+        let mut headers =
+            head.headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
+        headers.find_map(|header| cookie(header, name)).map(str::to_owned)
     };
-    let read = tokio::time::timeout(PATIENCE, Limited::new(body, BODY_MAX).collect());
+    let origin = Origin {
+        source,
+        token: cookie(pcs::cluster::protocol::TOKEN_COOKIE),
+        acts_for: cookie("CIB_user"),
+    };
+    let admitted = match remote.admit(origin, name).await {
+        Ok(admitted) => admitted,
+        Err(refusal) => {
+            if body.size_hint().exact().is_some_and(|size| size <= DISCARDED_MAX) {
+                let discard = async { while let Some(Ok(_)) = body.frame().await {} };
+                let _slow = tokio::time::timeout(PATIENCE, discard).await;
+            }
+            return refusal;
+        }
+    };
+    let too_large = || Reply { status: 413, body: "the request is too large".to_owned() };
+    if body.size_hint().lower() > admitted.body_max() as u64 {
+        return too_large();
+    }
+    let read = tokio::time::timeout(PATIENCE, Limited::new(body, admitted.body_max()).collect());
     let body = match read.await {
         Ok(Ok(body)) => body.to_bytes(),
-        Ok(Err(_)) => return Reply { status: 413, body: "the request is too large".to_owned() },
+        Ok(Err(_)) => return too_large(),
         Err(_) => return Reply { status: 408, body: "the request took too long".to_owned() },
     };
     let form = Form::parse(head.uri.query().unwrap_or(""), &body);
-    remote.answer(origin, Client::of(&head.headers), name, form).await
+    remote.answer(admitted, Client::of(&head.headers), form).await
 }
 
 fn respond(reply: Reply) -> Response<Full<Bytes>> {

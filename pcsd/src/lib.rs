@@ -155,6 +155,16 @@ async fn run(
     }
     // Only the pcsd that holds the port may touch the socket and the daemons.
     let local = http::listen_local(&paths.pcsd_socket())?;
+    // The node daemon does this too, but it may be stopped while the package is upgraded.
+    if users::access_lists::stored_configuration(&paths)
+        .is_ok_and(|stored| stored.as_ref().is_some_and(cib::acl::enabled))
+    {
+        exec::group_access::apply(
+            &paths,
+            &exec::pacemaker::Settings::of_this_process(&paths),
+            true,
+        );
+    }
     let services = Services::find(&paths)?;
     let remote = Arc::new(Remote::new(paths.clone(), services.clone(), certificate)?);
     for listener in listeners {

@@ -20,17 +20,20 @@ const INFO_TIMEOUT: Duration = Duration::from_secs(5);
 const ATTEMPTS_MAX: u32 = 100;
 const ATTEMPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Returns who asks, for the node daemon's audit log.
-fn caller() -> Option<Caller> {
-    Some(Caller { user: "root".to_owned(), client: "pcsd".to_owned(), groups: Vec::new() })
+/// Names the user whose access lists the node daemon applies to a request.
+fn caller(user: &str) -> Option<Caller> {
+    Some(Caller { user: user.to_owned(), client: "pcsd".to_owned(), groups: Vec::new() })
 }
+
+/// The user for starts, stops and reloads, which `pcs_settings.conf` permits and access lists do not limit.
+const ROOT: &str = "root";
 
 /// Asks the node daemon to stop what runs here and to leave; answered when it has, or agrees to.
 ///
 /// There is no time limit: stopping what runs here takes as long as its agents need.
 pub(crate) async fn leave(socket: &Path, all: bool) -> Result<(), String> {
     let mut client = wire::client::cluster(socket).await.map_err(|error| error.to_string())?;
-    let action = Action { caller: caller(), kind: Some(Kind::Leave(Leave { all })) };
+    let action = Action { caller: caller(ROOT), kind: Some(Kind::Leave(Leave { all })) };
     match client.act(action).await {
         Ok(answer) if answer.get_ref().code == 0 => Ok(()),
         Ok(answer) => Err(answer.into_inner().message),
@@ -40,12 +43,16 @@ pub(crate) async fn leave(socket: &Path, all: bool) -> Result<(), String> {
 
 /// Returns what the node daemon knows beside the document.
 pub(crate) async fn info(socket: &Path) -> Result<LiveInfo, String> {
+    info_for(socket, ROOT).await
+}
+
+async fn info_for(socket: &Path, user: &str) -> Result<LiveInfo, String> {
     let ask = async {
         let mut client = wire::client::cluster(socket)
             .await
             .map_err(|_| "the cluster does not run on this host".to_owned())?;
         let answer = client
-            .info(InfoRequest { caller: None })
+            .info(InfoRequest { caller: caller(user) })
             .await
             .map_err(|status| status.message().to_owned())?;
         serde_json::from_str(&answer.into_inner().text).map_err(|error| error.to_string())
@@ -55,13 +62,13 @@ pub(crate) async fn info(socket: &Path) -> Result<LiveInfo, String> {
         .unwrap_or_else(|_| Err("the cluster's node daemon does not answer".to_owned()))
 }
 
-/// Returns the status section as this node knows it.
-async fn status_section(socket: &Path) -> Result<Element, String> {
+/// Returns a section of this node's document, or the whole document for an empty name.
+pub(crate) async fn section(socket: &Path, name: &str) -> Result<Element, String> {
     let ask = async {
         let mut client = wire::client::cluster(socket)
             .await
             .map_err(|_| "the cluster does not run on this host".to_owned())?;
-        let request = QueryRequest { section: "status".to_owned(), ..QueryRequest::default() };
+        let request = QueryRequest { section: name.to_owned(), ..QueryRequest::default() };
         let answer = client.query(request).await.map_err(|status| status.message().to_owned())?;
         let answer = answer.into_inner();
         let text = std::str::from_utf8(&answer.xml).map_err(|error| error.to_string())?;
@@ -72,10 +79,18 @@ async fn status_section(socket: &Path) -> Result<Element, String> {
         .unwrap_or_else(|_| Err("the cluster's node daemon does not answer".to_owned()))
 }
 
-/// Tells how far this node has joined.
-pub(crate) async fn join_state(paths: &Paths) -> JoinState {
+/// Tells how far this node has joined. The reason for a wait names only resources that the user may see.
+pub(crate) async fn join_state(paths: &Paths, user: &str) -> JoinState {
     let socket = paths.node_socket();
-    let known = async { Ok((info(&socket).await?, status_section(&socket).await?)) };
+    let known = async {
+        let info = match info_for(&socket, user).await {
+            Err(_) if !cib::acl::is_exempt(user) => {
+                LiveInfo { waiting: Vec::new(), ..info(&socket).await? }
+            }
+            info => info?,
+        };
+        Ok((info, section(&socket, "status").await?))
+    };
     match known.await {
         Ok((info, status)) => joined(&info, &status),
         Err(reason) => JoinState { online: false, pending: false, waiting_for: Some(reason) },
@@ -132,7 +147,7 @@ pub(crate) async fn reload(paths: &Paths, all: bool) -> Result<String, String> {
     let Ok(mut client) = wire::client::cluster(&paths.node_socket()).await else {
         return Ok(String::new());
     };
-    let action = Action { caller: caller(), kind: Some(Kind::Reload(Reload { all })) };
+    let action = Action { caller: caller(ROOT), kind: Some(Kind::Reload(Reload { all })) };
     let asked = tokio::time::timeout(INFO_TIMEOUT, client.act(action));
     match asked.await {
         Ok(Ok(answer)) if answer.get_ref().code == 0 => {
@@ -145,7 +160,11 @@ pub(crate) async fn reload(paths: &Paths, all: bool) -> Result<String, String> {
 }
 
 /// Takes nodes that are no members any more out of the document.
-pub(crate) async fn remove_nodes(paths: &Paths, names: &[String]) -> Result<(), String> {
+pub(crate) async fn remove_nodes(
+    paths: &Paths,
+    user: &str,
+    names: &[String],
+) -> Result<(), String> {
     let socket = paths.node_socket();
     let mut client = wire::client::cluster(&socket)
         .await
@@ -159,7 +178,7 @@ pub(crate) async fn remove_nodes(paths: &Paths, names: &[String]) -> Result<(), 
             format!("/cib/status/node_state[@uname='{name}']"),
         ] {
             let change = Change {
-                caller: caller(),
+                caller: caller(user),
                 action: "delete".to_owned(),
                 xpath,
                 ..Change::default()

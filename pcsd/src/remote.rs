@@ -8,27 +8,29 @@ use model::Paths;
 use pcs::cluster::known_hosts::KnownHosts;
 use pcs::cluster::protocol::{
     FileRequest, FilesAnswer, HostState, HostStatus, KnownHostsChange, NodesToRemove, Request,
-    SUPERUSER, USERS_GROUP,
+    Right, SUPERUSER,
 };
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::Mutex;
 
 use crate::certificate::Shown;
 use crate::form::Form;
 use crate::other_clients::{self, Client};
 use crate::services::Services;
 use crate::store::{self, PUBLIC, SECRET};
+use crate::users::access_lists::Restriction;
 use crate::users::accounts;
-use crate::users::pam::{self, Verdict};
+use crate::users::login::{Login, Logins};
 use crate::users::password;
 use crate::users::permissions::{self, Caller};
+use crate::users::throttle::Source;
 use crate::users::tokens::{Tokens, TokensError};
 use crate::{booth, certificate, disks, executor, files, host_facts, node_daemon, sbd_state};
 
-/// Guessing passwords must not be cheaper than this, right or wrong user alike.
-const FAILURE_DELAY: Duration = Duration::from_secs(1);
-
-/// Each check costs a key derivation and perhaps a PAM process; more at once is guessing.
-const CHECKS_AT_ONCE: usize = 4;
+/// Limits of a request's body. Anybody may send the smallest one. Keys and files take kilobytes, and a document may
+/// take megabytes.
+const OPEN_BODY_MAX: usize = 8 << 10;
+const READ_BODY_MAX: usize = 1 << 20;
+const BODY_MAX: usize = 64 << 20;
 
 /// The status is read from this host's node daemon, which answers at once when it runs.
 const STATUS_PATIENCE: Duration = Duration::from_secs(30);
@@ -39,21 +41,38 @@ const REPORT_PATIENCE: Duration = Duration::from_secs(240);
 /// Who destroys a cluster has stopped it, or does not care for how it ends.
 const DESTROY_PATIENCE: Duration = Duration::from_secs(120);
 
-/// Where a request comes from.
+/// The sender of a request and the credentials in its headers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Origin {
-    /// Somebody on the network, with or without a token.
-    Remote {
-        /// The cookie's token.
-        token: Option<String>,
-    },
-    /// A process on this host, known to the kernel.
-    Local {
-        /// Its user.
-        uid: u32,
-        /// The token of another user, with `pcs client local-auth`.
-        token: Option<String>,
-    },
+pub(crate) struct Origin {
+    /// The other end of the connection.
+    pub(crate) source: Source,
+    /// The token from the cookie. A local process has one after `pcs client local-auth`.
+    pub(crate) token: Option<String>,
+    /// The user in the cookie `CIB_user`. Only root and hacluster may act for another user.
+    pub(crate) acts_for: Option<String>,
+}
+
+/// A request that its sender may make. Its body has not been read yet.
+#[derive(Debug)]
+pub(crate) struct Admitted {
+    request: Request,
+    source: Source,
+    /// The authenticated user; empty for a log-in.
+    user: String,
+    /// The user whose access lists apply.
+    acl_user: String,
+    restriction: Option<Restriction>,
+}
+
+impl Admitted {
+    /// Returns the size limit of the request's body.
+    pub(crate) fn body_max(&self) -> usize {
+        match self.request.right() {
+            Right::None => OPEN_BODY_MAX,
+            Right::Read => READ_BODY_MAX,
+            Right::Write | Right::Grant | Right::Full => BODY_MAX,
+        }
+    }
 }
 
 /// An answer: an HTTP status and a text.
@@ -97,7 +116,7 @@ pub(crate) struct Remote {
     certificate: Arc<Shown>,
     /// Held while files of the cluster change, so that two requests do not mix.
     files: Mutex<()>,
-    checks: Semaphore,
+    logins: Arc<Logins>,
 }
 
 impl Remote {
@@ -108,48 +127,73 @@ impl Remote {
         certificate: Arc<Shown>,
     ) -> Result<Self, TokensError> {
         let tokens = Mutex::new(Tokens::open(&paths.pcsd_users())?);
-        let (files, checks) = (Mutex::new(()), Semaphore::new(CHECKS_AT_ONCE));
-        Ok(Self { paths, services, tokens, certificate, files, checks })
+        let (files, logins) = (Mutex::new(()), Arc::new(Logins::new()));
+        Ok(Self { paths, services, tokens, certificate, files, logins })
+    }
+
+    /// Authenticates the sender of a request and checks the sender's permissions.
+    pub(crate) async fn admit(&self, origin: Origin, name: &str) -> Result<Admitted, Reply> {
+        let Some(request) = Request::named(name) else {
+            return Err(Reply { status: 404, body: format!("pcsd knows no request '{name}'") });
+        };
+        let source = origin.source;
+        if request == Request::Auth {
+            return Ok(Admitted {
+                request,
+                source,
+                user: String::new(),
+                acl_user: String::new(),
+                restriction: None,
+            });
+        }
+        let Some(caller) = self.caller(&origin).await else {
+            tracing::debug!(from = %source, name, "no valid token");
+            return Err(Reply { status: 401, body: r#"{"notauthorized":"true"}"#.to_owned() });
+        };
+        let failed = |body: String| Reply { status: 500, body };
+        let denied = |by: &str| {
+            tracing::warn!(user = caller.user, from = %source, name, "not permitted by {by}");
+            Reply { status: 403, body: "Permission denied".to_owned() }
+        };
+        let may = permissions::may(&self.paths.pcsd_settings(), &caller, request.right());
+        if !may.map_err(|error| failed(model::with_causes(&error)))? {
+            return Err(denied("pcs_settings.conf"));
+        }
+        let acts_for =
+            origin.acts_for.filter(|user| !user.is_empty() && cib::acl::is_exempt(&caller.user));
+        let acl_user = acts_for.unwrap_or_else(|| caller.user.clone());
+        let restriction = Restriction::of(&self.paths, &acl_user, request).await.map_err(failed)?;
+        if restriction.as_ref().is_some_and(|restriction| !restriction.allows(request)) {
+            return Err(denied("the access lists"));
+        }
+        tracing::debug!(user = caller.user, from = %source, name, "asked");
+        Ok(Admitted { request, source, user: caller.user, acl_user, restriction })
     }
 
     /// Answers one request.
     pub(crate) async fn answer(
         self: &Arc<Self>,
-        origin: Origin,
+        admitted: Admitted,
         client: Client,
-        name: &str,
         form: Form,
     ) -> Reply {
-        let Some(request) = Request::named(name) else {
-            return Reply { status: 404, body: format!("pcsd knows no request '{name}'") };
-        };
-        if request == Request::Auth {
-            return self.give_token(&form).await;
+        if admitted.request == Request::Auth {
+            // A log-in that waits for its turn ends with its connection.
+            return self.give_token(admitted.source, &form).await;
         }
-        let Some(caller) = self.caller(&origin).await else {
-            return Reply { status: 401, body: r#"{"notauthorized":"true"}"#.to_owned() };
-        };
-        match permissions::may(&self.paths.pcsd_settings(), &caller, request.right()) {
-            Ok(true) => {}
-            Ok(false) => {
-                tracing::warn!(user = caller.user, name, "not permitted");
-                return Reply { status: 403, body: "Permission denied".to_owned() };
-            }
-            Err(error) => return Reply { status: 500, body: model::with_causes(&error) },
-        }
-        tracing::debug!(user = caller.user, name, "asked");
         // A client that goes away must not leave work half done.
         let this = Arc::clone(self);
-        let work = tokio::spawn(async move { this.act(request, &origin, client, &form).await });
+        let work = tokio::spawn(async move { this.act(&admitted, client, &form).await });
         work.await.unwrap_or_else(|_| Reply {
             status: 500,
             body: "pcsd failed while it did this, see /var/log/pcsd/pcsd.log".to_owned(),
         })
     }
 
-    async fn act(&self, request: Request, origin: &Origin, client: Client, form: &Form) -> Reply {
-        match request {
-            Request::Auth => self.give_token(form).await,
+    async fn act(&self, admitted: &Admitted, client: Client, form: &Form) -> Reply {
+        let source = admitted.source;
+        match admitted.request {
+            Request::Auth => self.give_token(source, form).await,
             Request::CheckAuth => ok(r#"{"success":true}"#),
             Request::CheckHost => match self.host_state().await {
                 Ok(state) => json(&state),
@@ -162,7 +206,12 @@ impl Remote {
             }
             Request::Repetitions => {
                 match executor::repetitions(&self.paths, form.get("resource")).await {
-                    Ok(told) => json(&told),
+                    Ok(mut told) => {
+                        if let Some(restriction) = &admitted.restriction {
+                            restriction.retain_visible(&mut told, |one| &one.resource);
+                        }
+                        json(&told)
+                    }
                     Err(reason) => refused(reason),
                 }
             }
@@ -176,7 +225,7 @@ impl Remote {
             Request::ClusterDisable => reply(self.enable(false).await),
             Request::ClusterDestroy => reply(self.destroy(form).await),
             Request::PacemakerNodeStatus => {
-                let mut state = node_daemon::join_state(&self.paths).await;
+                let mut state = node_daemon::join_state(&self.paths, &admitted.acl_user).await;
                 if let Some(ending) = self.services.ending().await {
                     state.waiting_for = Some(ending);
                 }
@@ -204,7 +253,7 @@ impl Remote {
                 Err(reason) => refused(reason),
             },
             Request::RemoveNodesFromCib => {
-                let removed = self.remove_nodes(form).await;
+                let removed = self.remove_nodes(&admitted.acl_user, form).await;
                 match client {
                     Client::Ours => reply(removed),
                     Client::Other => json(&other_clients::removed(removed)),
@@ -228,17 +277,17 @@ impl Remote {
             Request::SbdDisable => reply(self.enable_sbd(false).await),
             // a node without sbd is never taken for off
             Request::ZeroWatchdogTimeout => ok(""),
-            Request::RemoveWatchdogTimeout => reply(self.remove_watchdog_timeout().await),
-            Request::ClusterStatus => reply(status(form).await),
-            Request::Report => reply(report(form).await),
+            Request::RemoveWatchdogTimeout => reply(self.remove_watchdog_timeout(admitted).await),
+            Request::ClusterStatus => reply(status(admitted, form).await),
+            Request::Report => reply(report(admitted, form).await),
             Request::SchedulerInput => self.scheduler_input(form).await,
             Request::OpenDisks => reply(match form.json() {
                 Ok(wanted) => disks::open(&self.paths, wanted).await,
                 Err(reason) => Err(reason),
             }),
-            Request::AcceptToken => reply(self.accept_token(origin, form).await),
-            Request::DropTokens => reply(self.drop_tokens(origin, form).await),
-            Request::SetPassword => reply(self.set_password(origin, form).await),
+            Request::AcceptToken => reply(self.accept_token(source, form).await),
+            Request::DropTokens => reply(self.drop_tokens(source, form).await),
+            Request::SetPassword => reply(self.set_password(source, form).await),
         }
     }
 
@@ -257,60 +306,44 @@ impl Remote {
 
     /// Finds out who asks; `None` when that cannot be proven.
     async fn caller(&self, origin: &Origin) -> Option<Caller> {
-        let (Origin::Remote { token } | Origin::Local { token, .. }) = origin;
-        let named = match token {
+        let named = match &origin.token {
             Some(token) => self.tokens.lock().await.user_of(token).unwrap_or_else(|error| {
                 tracing::error!(error = model::with_causes(&error), "tokens");
                 None
             }),
             None => None,
         };
-        let user = match (named, origin) {
+        let user = match (named, origin.source) {
             (Some(user), _) => user,
-            (None, Origin::Remote { .. }) => return None,
-            (None, Origin::Local { uid, .. }) => accounts::name_of(*uid).await?,
+            (None, Source::Address(_)) => return None,
+            (None, Source::User(uid)) => accounts::name_of(uid).await?,
         };
         let groups = accounts::groups_of(&user).await;
         Some(Caller { user, groups })
     }
 
     /// Gives a token for a right user and password; an empty text for a wrong one.
-    async fn give_token(&self, form: &Form) -> Reply {
-        let (user, password) = (form.get("username"), form.get("password"));
-        let Ok(_permit) = self.checks.acquire().await else { return ok("") };
-        if !self.is_right(user, password).await {
-            tracing::warn!(user, "wrong user or password");
-            tokio::time::sleep(FAILURE_DELAY).await;
-            return ok("");
+    async fn give_token(&self, source: Source, form: &Form) -> Reply {
+        let user = form.get("username");
+        match self.logins.check(&self.paths, source, user, form.get("password")).await {
+            Login::Accepted => {}
+            Login::Refused => return ok(""),
+            Login::Throttled(wait) => {
+                let body = format!(
+                    "too many failed log-ins from {source}; try again in {} s",
+                    wait.as_secs() + 1
+                );
+                return Reply { status: 429, body };
+            }
         }
         let seconds = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
         match self.tokens.lock().await.give(user, seconds.to_string()) {
             Ok(token) => {
-                tracing::info!(user, "authorized, gave a token");
+                tracing::info!(user, from = %source, "authorized, gave a token");
                 ok(token)
             }
             Err(error) => Reply { status: 500, body: model::with_causes(&error) },
         }
-    }
-
-    /// Checks a password against the cluster's own and then the system's.
-    async fn is_right(&self, user: &str, password: &str) -> bool {
-        if user.is_empty() || password.is_empty() {
-            return false;
-        }
-        if user == SUPERUSER {
-            let (path, password) = (self.paths.pcsd_password(), password.to_owned());
-            let own = tokio::task::spawn_blocking(move || password::verify(&path, &password)).await;
-            match own {
-                Ok(Ok(true)) => return true,
-                Ok(Ok(false)) | Err(_) => {}
-                Ok(Err(error)) => tracing::error!(error = model::with_causes(&error), "password"),
-            }
-        }
-        let member = user == SUPERUSER
-            || accounts::groups_of(user).await.iter().any(|name| name == USERS_GROUP);
-        // The password is checked before membership is told, so that nobody can find out names.
-        pam::check(&self.paths, user, password).await == Verdict::Yes && member
     }
 
     async fn host_state(&self) -> Result<HostState, String> {
@@ -429,10 +462,10 @@ impl Remote {
         Ok(String::new())
     }
 
-    async fn remove_nodes(&self, form: &Form) -> Result<String, String> {
+    async fn remove_nodes(&self, user: &str, form: &Form) -> Result<String, String> {
         let (NodesToRemove::List(names) | NodesToRemove::Object { node_list: names }) =
             form.json()?;
-        node_daemon::remove_nodes(&self.paths, &names).await?;
+        node_daemon::remove_nodes(&self.paths, user, &names).await?;
         Ok(String::new())
     }
 
@@ -464,16 +497,16 @@ impl Remote {
     }
 
     /// A cluster that is down keeps the time that it has.
-    async fn remove_watchdog_timeout(&self) -> Result<String, String> {
-        if node_daemon::join_state(&self.paths).await.online {
+    async fn remove_watchdog_timeout(&self, admitted: &Admitted) -> Result<String, String> {
+        if node_daemon::join_state(&self.paths, &admitted.acl_user).await.online {
             let words = ["property", "set", "stonith-watchdog-timeout=", "--force"];
-            run_pcs(&words, STATUS_PATIENCE).await?;
+            run_pcs(admitted, &words, STATUS_PATIENCE).await?;
         }
         Ok(String::new())
     }
 
-    async fn accept_token(&self, origin: &Origin, form: &Form) -> Result<String, String> {
-        only_root(origin, "add a token")?;
+    async fn accept_token(&self, source: Source, form: &Form) -> Result<String, String> {
+        only_root(source, "add a token")?;
         let seconds = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
         let mut tokens = self.tokens.lock().await;
         tokens
@@ -482,15 +515,15 @@ impl Remote {
             .map_err(|error| model::with_causes(&error))
     }
 
-    async fn drop_tokens(&self, origin: &Origin, form: &Form) -> Result<String, String> {
-        only_root(origin, "take tokens back")?;
+    async fn drop_tokens(&self, source: Source, form: &Form) -> Result<String, String> {
+        only_root(source, "take tokens back")?;
         let tokens: Vec<String> = form.json()?;
         let dropped = self.tokens.lock().await.drop_these(&tokens);
         dropped.map(|number| number.to_string()).map_err(|error| model::with_causes(&error))
     }
 
-    async fn set_password(&self, origin: &Origin, form: &Form) -> Result<String, String> {
-        only_root(origin, "set the cluster's password")?;
+    async fn set_password(&self, source: Source, form: &Form) -> Result<String, String> {
+        only_root(source, "set the cluster's password")?;
         let (path, password) = (self.paths.pcsd_password(), form.get("password").to_owned());
         // its derivation takes a while on purpose, and others are served meanwhile
         let set = tokio::task::spawn_blocking(move || password::set(&path, &password)).await;
@@ -501,39 +534,50 @@ impl Remote {
 }
 
 /// Refuses what only root on this host may do.
-fn only_root(origin: &Origin, what: &str) -> Result<(), String> {
-    match origin {
-        Origin::Local { uid: 0, .. } => Ok(()),
-        Origin::Local { .. } | Origin::Remote { .. } => {
-            Err(format!("only root on this host may {what}"))
-        }
+fn only_root(source: Source, what: &str) -> Result<(), String> {
+    if source == Source::User(0) {
+        Ok(())
+    } else {
+        Err(format!("only root on this host may {what}"))
     }
 }
 
 /// Returns what `pcs status` prints on this host.
-async fn status(form: &Form) -> Result<String, String> {
+async fn status(admitted: &Admitted, form: &Form) -> Result<String, String> {
     let mut words = vec!["status"];
     for (field, option) in [("full", "--full"), ("hide_inactive", "--hide-inactive")] {
         if form.flag(field) {
             words.push(option);
         }
     }
-    let printed = run_pcs(&words, STATUS_PATIENCE).await?;
+    let printed = run_pcs(admitted, &words, STATUS_PATIENCE).await?;
     Ok(String::from_utf8_lossy(&printed).into_owned())
 }
 
 /// Returns the archive that `pcs cluster report --local` makes of this host.
-async fn report(form: &Form) -> Result<String, String> {
+async fn report(admitted: &Admitted, form: &Form) -> Result<String, String> {
     let (from, to) = (form.get("from"), form.get("to"));
     let words = ["cluster", "report", "--local", "--from", from, "--to", to, "-"];
-    let printed = run_pcs(&words, REPORT_PATIENCE).await?;
+    let printed = run_pcs(admitted, &words, REPORT_PATIENCE).await?;
     Ok(base64::Engine::encode(&base64::engine::general_purpose::STANDARD, printed))
 }
 
-/// Runs a command of pcs on this host and returns what it prints.
-async fn run_pcs(words: &[&str], patience: Duration) -> Result<Vec<u8>, String> {
-    let program = std::env::current_exe().map_err(|error| error.to_string())?;
-    let mut command = tokio::process::Command::new(program);
+/// Runs a command of pcs for the sender of a request and returns its output.
+///
+/// The command has the sender's uid and groups, because it may run agents with the sender's parameters. It stays
+/// root for hacluster and for requests that need the right `full`. In each case the sender's access lists apply.
+async fn run_pcs(
+    admitted: &Admitted,
+    words: &[&str],
+    patience: Duration,
+) -> Result<Vec<u8>, String> {
+    // This path also works after an upgrade, and for a user who may not enter the program's directory.
+    const PROGRAM: &str = "/proc/self/exe";
+    let mut command = tokio::process::Command::new(PROGRAM);
+    command.arg0("systole").env("CIB_user", &admitted.acl_user);
+    if !cib::acl::is_exempt(&admitted.user) && admitted.request.right() != Right::Full {
+        command.args(["as-user", &admitted.user, PROGRAM]);
+    }
     command.args(["pcs", "--hints=never"]).args(words).kill_on_drop(true);
     let what = || format!("'pcs {}'", words.join(" "));
     let output = match tokio::time::timeout(patience, command.output()).await {
@@ -551,8 +595,6 @@ async fn run_pcs(words: &[&str], patience: Duration) -> Result<Vec<u8>, String> 
 
 #[cfg(test)]
 mod tests {
-    use pcs::cluster::protocol::Right;
-
     use super::*;
 
     #[test]

@@ -10,6 +10,7 @@
 
 mod absence;
 mod absent_steps;
+mod access;
 mod alerts;
 mod answers;
 mod answers_page;
@@ -81,6 +82,7 @@ fn stories() -> Vec<Story> {
         fence_agents::STORIES,
         fencing::STORIES,
         quorum::STORIES,
+        access::STORIES,
         alerts::STORIES,
         answers::STORIES,
         answers_page::STORIES,

@@ -16,6 +16,11 @@ struct Host {
     remote: Arc<Remote>,
 }
 
+/// The source of a test's in-memory connection.
+fn address(number: u8) -> Source {
+    Source::Address([192, 0, 2, number].into())
+}
+
 impl Host {
     fn new() -> Self {
         let root = tempfile::tempdir().unwrap();
@@ -47,9 +52,7 @@ impl Host {
         request: hyper::http::request::Builder,
         body: &str,
     ) -> (u16, String) {
-        let (ours, theirs) = tokio::io::duplex(1 << 16);
-        let place = Arc::new(Semaphore::new(1)).acquire_owned().await.unwrap();
-        tokio::spawn(connection(theirs, uid, Arc::clone(&self.remote), place));
+        let ours = self.connect(uid.map_or(address(1), Source::User)).await;
         let (mut sender, driver) = http1::handshake(TokioIo::new(ours)).await.unwrap();
         tokio::spawn(driver);
         let request = request.body(Full::new(Bytes::from(body.to_owned()))).unwrap();
@@ -57,6 +60,25 @@ impl Host {
         let status = answer.status().as_u16();
         let body = answer.into_body().collect().await.unwrap().to_bytes();
         (status, String::from_utf8(body.to_vec()).unwrap())
+    }
+
+    async fn connect(&self, source: Source) -> tokio::io::DuplexStream {
+        let (ours, theirs) = tokio::io::duplex(1 << 16);
+        let place = Arc::new(Semaphore::new(1)).acquire_owned().await.unwrap();
+        tokio::spawn(connection(theirs, source, Arc::clone(&self.remote), (place, Arc::default())));
+        ours
+    }
+
+    /// Announces a body of `length` bytes, sends `body`, and returns the status of the response.
+    async fn status(&self, source: Source, name: &str, length: usize, body: &str) -> u16 {
+        use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+        let mut stream = self.connect(source).await;
+        let request =
+            format!("POST /remote/{name} HTTP/1.1\r\nContent-Length: {length}\r\n\r\n{body}");
+        stream.write_all(request.as_bytes()).await.unwrap();
+        let mut line = [0; "HTTP/1.1 200".len()];
+        stream.read_exact(&mut line).await.unwrap();
+        String::from_utf8_lossy(&line).rsplit(' ').next().unwrap().parse().unwrap()
     }
 
     async fn token(&self) -> String {
@@ -184,4 +206,58 @@ async fn clients_that_are_not_ours_get_the_forms_they_read() {
     let removed = r#"{"code":"failed","message":"the cluster does not run on this host"}"#;
     let nodes = r#"data_json={"node_list":["n1"]}"#;
     assert_eq!(host.ask_as_other("remove_nodes_from_cib", nodes).await, (200, removed.to_owned()));
+}
+
+#[tokio::test]
+async fn a_large_body_is_refused_before_it_is_sent() {
+    let host = Host::new();
+    assert_eq!(host.status(address(1), "put_file", 60 << 20, "").await, 401);
+    assert_eq!(host.status(address(1), "auth", 60 << 20, "").await, 413);
+}
+
+#[tokio::test]
+async fn parallel_guesses_are_limited_and_another_address_still_logs_in() {
+    let host = Arc::new(Host::new());
+    host.token().await;
+    let mut guesses = tokio::task::JoinSet::new();
+    for _ in 0..8 {
+        let host = Arc::clone(&host);
+        guesses.spawn(async move { host.status(address(2), "auth", 0, "").await });
+    }
+    assert_eq!(guesses.join_all().await.iter().filter(|status| **status == 429).count(), 3);
+    host.token().await;
+}
+
+#[test]
+fn one_source_cannot_take_all_connections() {
+    let mut sources = Sources::default();
+    let mut open: Vec<_> = (0..CONNECTIONS_MAX).filter_map(|_| sources.admit(address(1))).collect();
+    assert_eq!(open.len(), CONNECTIONS_PER_SOURCE_MAX);
+    assert!(sources.admit(address(2)).is_some());
+    open.pop();
+    assert!(sources.admit(address(1)).is_some());
+}
+
+#[tokio::test]
+async fn access_lists_hold_while_the_cluster_is_stopped() {
+    let host = Host::new();
+    let configuration = r#"<cib><configuration><crm_config><cluster_property_set id="s">
+        <nvpair id="n" name="enable-acl" value="true"/></cluster_property_set></crm_config><acls>
+        <acl_target id="reader"><role id="r"/></acl_target><acl_target id="writer"><role id="w"/></acl_target>
+        <acl_role id="r"><acl_permission id="p" kind="read" xpath="/cib"/></acl_role>
+        <acl_role id="w"><acl_permission id="q" kind="write" xpath="/cib"/></acl_role></acls></configuration></cib>"#;
+    store::write(&host.paths.cib_dir().join("cib.xml"), configuration.as_bytes(), store::SECRET)
+        .unwrap();
+    for (name, expected) in [("scheduler_input", [403, 200, 200]), ("open_disks", [403, 403, 400])]
+    {
+        for (user, expected) in ["stranger", "reader", "writer"].into_iter().zip(expected) {
+            let request =
+                Request::post(format!("/remote/{name}")).header(COOKIE, format!("CIB_user={user}"));
+            assert_eq!(
+                host.send(Some(0), request, "until=1").await.0,
+                expected,
+                "{name} by {user}"
+            );
+        }
+    }
 }

@@ -1,11 +1,14 @@
 //! Who may ask: passwords, tokens and permissions.
 
+pub(crate) mod access_lists;
 pub(crate) mod accounts;
+pub(crate) mod login;
 pub(crate) mod pam;
 #[allow(unsafe_code, reason = "libpam is a C library; this module is all that touches it")]
 mod pam_library;
 pub(crate) mod password;
 pub(crate) mod permissions;
+pub(crate) mod throttle;
 pub(crate) mod tokens;
 
 /// Fills a secret of `N` random bytes from the kernel.

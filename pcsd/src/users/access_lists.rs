@@ -1,0 +1,91 @@
+//! Applies the cluster's access lists to the requests that pcsd carries out as root.
+
+use cib::Element;
+use cib::acl::{self, Permissions};
+use model::Paths;
+use pcs::cluster::protocol::Request;
+
+use super::accounts;
+use crate::{node_daemon, store};
+
+/// Reads the configuration on this host's disk. Returns `None` if the host has none.
+pub(crate) fn stored_configuration(paths: &Paths) -> Result<Option<Element>, String> {
+    let path = paths.cib_dir().join("cib.xml");
+    let text = store::read_text(&path).map_err(|error| model::with_causes(&error))?;
+    let parsed = text.map(|text| cib::parse(&text)).transpose();
+    parsed.map_err(|error| format!("cannot read the access lists in '{}': {error}", path.display()))
+}
+
+/// The access that a request needs if the node daemon does not check it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Need {
+    /// The answer is filtered.
+    ReadSome,
+    /// The answer shows the whole configuration.
+    ReadAll,
+    /// The request changes fencing, and its parameters can name programs that root runs.
+    WriteAll,
+}
+
+fn need(request: Request) -> Option<Need> {
+    match request {
+        Request::Repetitions => Some(Need::ReadSome),
+        Request::Report | Request::SchedulerInput => Some(Need::ReadAll),
+        Request::OpenDisks | Request::SetSbdConfig | Request::SbdEnable | Request::SbdDisable => {
+            Some(Need::WriteAll)
+        }
+        _ => None,
+    }
+}
+
+/// The limits that enabled access lists put on one user.
+#[derive(Debug)]
+pub(crate) struct Restriction {
+    permissions: Permissions,
+    document: Element,
+}
+
+impl Restriction {
+    /// Returns a user's limits for a request, or `None` if there are none. The lists also hold while the cluster is stopped.
+    pub(crate) async fn of(
+        paths: &Paths,
+        user: &str,
+        request: Request,
+    ) -> Result<Option<Self>, String> {
+        if acl::is_exempt(user) || need(request).is_none() {
+            return Ok(None);
+        }
+        let document = match node_daemon::section(&paths.node_socket(), "").await {
+            // A daemon that is starting has not read its configuration yet.
+            Ok(document) if cib::Version::of(&document).epoch > 0 => Some(document),
+            _ => stored_configuration(paths)?,
+        };
+        let Some(document) = document.filter(acl::enabled) else { return Ok(None) };
+        let permissions = Permissions::of(&document, user, &accounts::groups_of(user).await);
+        Ok(Some(Self { permissions, document }))
+    }
+
+    /// Tells whether the user may make a request whose answer or effect cannot be filtered.
+    pub(crate) fn allows(&self, request: Request) -> bool {
+        match need(request) {
+            Some(Need::ReadAll) => {
+                self.permissions.readable(&self.document).as_ref() == Some(&self.document)
+            }
+            Some(Need::WriteAll) => self.permissions.may_write_configuration(&self.document),
+            Some(Need::ReadSome) | None => true,
+        }
+    }
+
+    /// Keeps the items whose resource has an operation history that the user may read.
+    pub(crate) fn retain_visible<T>(&self, items: &mut Vec<T>, resource: impl Fn(&T) -> &str) {
+        let readable = self.permissions.readable(&self.document);
+        let base = |id: &str| id.split(':').next().unwrap_or_default().to_owned();
+        let has = |kind: &str, id: &str| {
+            let mut elements = readable.iter().flat_map(Element::descendants);
+            elements
+                .any(|element| element.name() == kind && element.id().map(base) == Some(base(id)))
+        };
+        items
+            .retain(|item| has("primitive", resource(item)) && has("lrm_resource", resource(item)));
+    }
+}

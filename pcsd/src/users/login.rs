@@ -1,0 +1,113 @@
+//! Password checks, with limits that make guessing slow.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::time::{Duration, Instant};
+
+use model::Paths;
+use pcs::cluster::protocol::{SUPERUSER, USERS_GROUP};
+use tokio::sync::Semaphore;
+
+use super::pam::{self, Verdict};
+use super::throttle::{Source, Throttle};
+use super::{accounts, password};
+
+/// The delay of a refusal. It is the same for a wrong user and a wrong password.
+const FAILURE_DELAY: Duration = Duration::from_secs(1);
+
+/// Each check costs a key derivation and perhaps a PAM process.
+const CHECKS_AT_ONCE: usize = 4;
+
+/// The result of a log-in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Login {
+    /// The password is right.
+    Accepted,
+    /// The user or the password is wrong.
+    Refused,
+    /// The password was not checked, because the source must wait this long.
+    Throttled(Duration),
+}
+
+/// The log-ins in progress and the recent failures.
+#[derive(Debug)]
+pub(crate) struct Logins {
+    checks: Semaphore,
+    /// Each source has one check at a time. So parallel guesses cannot pass the limit or occupy all checks.
+    turns: Mutex<BTreeMap<Source, Weak<Semaphore>>>,
+    throttle: Mutex<Throttle>,
+}
+
+impl Logins {
+    pub(crate) fn new() -> Self {
+        Self {
+            checks: Semaphore::new(CHECKS_AT_ONCE),
+            turns: Mutex::default(),
+            throttle: Mutex::default(),
+        }
+    }
+
+    fn throttle(&self) -> MutexGuard<'_, Throttle> {
+        self.throttle.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn turn(&self, source: Source) -> Arc<Semaphore> {
+        let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+        turns.retain(|_, turn| turn.strong_count() > 0);
+        let turn = turns
+            .get(&source)
+            .and_then(Weak::upgrade)
+            .unwrap_or_else(|| Arc::new(Semaphore::new(1)));
+        turns.insert(source, Arc::downgrade(&turn));
+        turn
+    }
+
+    /// Checks a user's password, unless the source has failed too often.
+    pub(crate) async fn check(
+        self: &Arc<Self>,
+        paths: &Paths,
+        source: Source,
+        user: &str,
+        password: &str,
+    ) -> Login {
+        let Ok(turn) = self.turn(source).acquire_owned().await else { return Login::Refused };
+        let wait = self.throttle().wait(source, Instant::now());
+        if let Some(wait) = wait {
+            return Login::Throttled(wait);
+        }
+        let (this, paths, user, password) =
+            (Arc::clone(self), paths.clone(), user.to_owned(), password.to_owned());
+        // The attempt runs in a task, so it counts even if the client hangs up.
+        let attempt = tokio::spawn(async move {
+            let (_turn, _permit) = (turn, this.checks.acquire().await);
+            if is_right(&paths, &user, &password).await {
+                return Login::Accepted;
+            }
+            tracing::warn!(user, from = %source, "wrong user or password");
+            tokio::time::sleep(FAILURE_DELAY).await;
+            this.throttle().fail(source, Instant::now());
+            Login::Refused
+        });
+        attempt.await.unwrap_or(Login::Refused)
+    }
+}
+
+/// Checks a password against the cluster's own and then the system's.
+async fn is_right(paths: &Paths, user: &str, password: &str) -> bool {
+    if user.is_empty() || password.is_empty() {
+        return false;
+    }
+    if user == SUPERUSER {
+        let (path, password) = (paths.pcsd_password(), password.to_owned());
+        let own = tokio::task::spawn_blocking(move || password::verify(&path, &password)).await;
+        match own {
+            Ok(Ok(true)) => return true,
+            Ok(Ok(false)) | Err(_) => {}
+            Ok(Err(error)) => tracing::error!(error = model::with_causes(&error), "password"),
+        }
+    }
+    let member =
+        user == SUPERUSER || accounts::groups_of(user).await.iter().any(|name| name == USERS_GROUP);
+    // The password is checked before membership is told, so that nobody can find out names.
+    pam::check(paths, user, password).await == Verdict::Yes && member
+}

@@ -1,0 +1,133 @@
+//! Limits failed log-ins by their source. No account is ever locked.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::hash::{BuildHasher as _, RandomState};
+use std::net::IpAddr;
+use std::time::{Duration, Instant};
+
+/// A source waits for the first time after this many failures.
+const FREE_FAILURES: u32 = 5;
+
+/// The wait begins with this time and doubles with each further failure.
+const WAIT_MIN: Duration = Duration::from_secs(4);
+const WAIT_MAX: Duration = Duration::from_secs(60);
+
+/// Failures are forgotten after this time without a new one. A successful log-in does not clear them, because a user
+/// could then guess the passwords of others without limit.
+const MEMORY: Duration = Duration::from_secs(15 * 60);
+
+/// This many sources have their own counter.
+const SOURCES_MAX: usize = 4096;
+
+/// Further sources share this many counters, by network. So a flood of addresses never clears a counter.
+const SHARED_MAX: u64 = 1024;
+
+/// The other end of a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Source {
+    /// A host on the network.
+    Address(IpAddr),
+    /// A user of this host, as the kernel reports it.
+    User(u32),
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Address(address) => address.fmt(f),
+            Self::User(uid) => write!(f, "local user {uid}"),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Failures {
+    count: u32,
+    last: Instant,
+}
+
+impl Failures {
+    fn count_at(self, now: Instant) -> u32 {
+        if now.saturating_duration_since(self.last) < MEMORY { self.count } else { 0 }
+    }
+}
+
+/// The failed log-ins of the last minutes, in bounded memory.
+#[derive(Debug, Default)]
+pub(crate) struct Throttle {
+    own: BTreeMap<Source, Failures>,
+    shared: BTreeMap<u64, Failures>,
+    hasher: RandomState,
+}
+
+impl Throttle {
+    fn shared_key(&self, source: Source) -> u64 {
+        let network = match source {
+            Source::Address(IpAddr::V4(address)) => u128::from(address.to_bits() >> 8),
+            Source::Address(IpAddr::V6(address)) => address.to_bits() >> 64,
+            Source::User(uid) => u128::from(uid),
+        };
+        self.hasher.hash_one(network) % SHARED_MAX
+    }
+
+    fn failures(&self, source: Source) -> Option<Failures> {
+        self.own.get(&source).or_else(|| self.shared.get(&self.shared_key(source))).copied()
+    }
+
+    /// Returns the time until a source may try again, or `None` if it may try now.
+    pub(crate) fn wait(&self, source: Source, now: Instant) -> Option<Duration> {
+        let failures = self.failures(source)?;
+        let doublings = failures.count.checked_sub(FREE_FAILURES)?;
+        let wait = WAIT_MIN.saturating_mul(2_u32.saturating_pow(doublings)).min(WAIT_MAX);
+        Some(wait.saturating_sub(now.saturating_duration_since(failures.last)))
+            .filter(|left| !left.is_zero())
+    }
+
+    /// Counts a failed log-in.
+    pub(crate) fn fail(&mut self, source: Source, now: Instant) {
+        let count = self.failures(source).map_or(0, |failures| failures.count_at(now));
+        let failures = Failures { count: count.saturating_add(1), last: now };
+        if self.own.len() >= SOURCES_MAX {
+            self.own.retain(|_, failures| failures.count_at(now) > 0);
+        }
+        if self.own.len() < SOURCES_MAX || self.own.contains_key(&source) {
+            self.own.insert(source, failures);
+        } else {
+            self.shared.insert(self.shared_key(source), failures);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn address(number: u32) -> Source {
+        Source::Address(IpAddr::V4(number.into()))
+    }
+
+    #[test]
+    fn an_address_waits_longer_with_each_failure_and_its_neighbour_does_not() {
+        let (mut throttle, now) = (Throttle::default(), Instant::now());
+        let waits = [(); 10].map(|()| {
+            throttle.fail(address(1), now);
+            throttle.wait(address(1), now).map_or(0, |wait| wait.as_secs())
+        });
+        assert_eq!(waits, [0, 0, 0, 0, 4, 8, 16, 32, 60, 60]);
+        assert_eq!(throttle.wait(address(2), now), None);
+        assert_eq!(throttle.wait(address(1), now + WAIT_MAX), None);
+        throttle.fail(address(1), now + MEMORY);
+        assert_eq!(throttle.wait(address(1), now + MEMORY), None);
+    }
+
+    #[test]
+    fn a_flood_of_addresses_clears_no_counter_and_is_limited_itself() {
+        let (mut throttle, now) = (Throttle::default(), Instant::now());
+        (0..FREE_FAILURES).for_each(|_| throttle.fail(address(1), now));
+        (2..4200).for_each(|number| throttle.fail(address(number), now));
+        assert_eq!(throttle.own.len(), SOURCES_MAX);
+        assert!(throttle.wait(address(1), now).is_some());
+        assert!(throttle.wait(address(4199), now).is_some());
+    }
+}

@@ -1,0 +1,145 @@
+//! Secrets are masked, and access lists hold for events, files and pcsd.
+
+use crate::world::{Told, World, want};
+
+pub(crate) const STORIES: &[(&str, fn() -> Told)] =
+    &[("secrets_are_masked_and_access_lists_hold", || {
+        World::tell_fenced(2, secrets_and_access_lists)
+    })];
+
+/// An agent with the private parameter `pin`, which it repeats when it fails.
+const AGENT: &str = r#"#!/bin/sh
+state=/run/vault-$OCF_RESOURCE_INSTANCE
+case $1 in
+meta-data) echo '<resource-agent name="vault"><parameters><parameter name="pin" private="1"/><parameter name="url"/>
+<parameter name="note"/><parameter name="api_token"/></parameters><actions/></resource-agent>' ;;
+start) [ ! -e /run/refuse ] || { echo "tried $OCF_RESKEY_pin"; echo "ocf-exit-reason:$OCF_RESKEY_pin refused"; exit 1; } >&2
+    touch $state ;;
+stop) rm -f $state ;;
+monitor) [ -e $state ] || exit 7 ;;
+esac"#;
+
+/// Sends a request to this host's pcsd and prints the response.
+const CLIENT: &str = r#"import socket, sys
+s = socket.socket(socket.AF_UNIX)
+s.connect("/run/pcsd.socket")
+s.sendall(("GET /remote/%s HTTP/1.1\r\nConnection: close\r\n\r\n" % sys.argv[1]).encode())
+print(s.makefile(encoding="utf-8").read().encode("ascii", "replace").decode())"#;
+
+/// Every secret in this test contains this word.
+const SECRET: &str = "hush";
+
+const READ_FILES: &str =
+    "sh -c 'cat /var/log/pacemaker/pacemaker.log /var/lib/pacemaker/pengine/* >/dev/null'";
+
+fn lacks(world: &World, number: usize, line: &str, needles: &[&str]) -> Told {
+    let text = world.run(number, line)?.both();
+    let found = text.lines().find(|line| needles.iter().any(|needle| line.contains(needle)));
+    want(found.is_none(), || format!("`{line}` shows: {}", found.unwrap_or_default()))
+}
+
+fn secrets_and_access_lists(world: &mut World) -> Told {
+    for number in 0..world.count() {
+        let directory = "/usr/lib/ocf/resource.d/test";
+        world.does(
+            number,
+            &format!(
+                "mount -t tmpfs tmpfs {directory} && cat >{directory}/vault <<'END'\n{AGENT}\nEND\n\
+                 chmod 755 {directory}/vault && useradd -M -G haclient anna && useradd -M -G haclient bob && \
+                 cat >/run/ask.py <<'END'\n{CLIENT}\nEND\n"
+            ),
+        )?;
+    }
+    world.does(
+        0,
+        "pcs resource create vault ocf:test:vault pin=hush-1 api_token=hush-2 note=first",
+    )?;
+    world.does(0, "pcs resource create payroll ocf:test:vault")?;
+    world.started(0, "vault")?;
+    world.started(0, "payroll")?;
+    let dc = world.dc(0)?;
+    access_lists(world, dc, 1 - dc)?;
+    masking(world, dc)
+}
+
+fn access_lists(world: &World, dc: usize, other: usize) -> Told {
+    world.does(dc, &format!("systole as-user bob {READ_FILES}"))?;
+    world.does(
+        dc,
+        "pcs acl role create limited read xpath /cib deny xpath //instance_attributes deny id payroll && \
+         pcs acl user create anna limited && pcs acl enable",
+    )?;
+    world.catch_up(other, dc)?;
+    for file in ["/var/log/pacemaker/pacemaker.log", "/var/lib/pacemaker/pengine"] {
+        world.until_says(
+            dc,
+            &format!("systole as-user bob head -c1 {file}"),
+            &["Permission denied"],
+        )?;
+    }
+
+    // The stream is open when it shows a change that is made again and again.
+    world.does(other, "systole as-user anna /proc/self/exe events --json >/run/events 2>&1 &")?;
+    let change = "pcs resource meta vault round=$(date +%N); cat /run/events";
+    world.until_says(other, change, &["root changed the configuration", "vault: round="])?;
+    world.does(dc, "pcs resource update vault note=second && pcs resource disable payroll")?;
+    world.does(dc, "pcs resource meta vault last=1")?;
+    world.until_says(other, "cat /run/events", &["vault: last=1", "start of vault"])?;
+    lacks(world, other, "cat /run/events", &["second", "payroll", SECRET])?;
+
+    let ask =
+        |user: &str, request: &str| format!("systole as-user {user} python3 /run/ask.py {request}");
+    world.says(other, &ask("anna", "cluster_status_plaintext"), &["200 OK", "vault"])?;
+    lacks(world, other, &ask("anna", "cluster_status_plaintext"), &["payroll"])?;
+    world.says(other, &ask("root", "cluster_status_plaintext"), &["payroll"])?;
+    world.says(other, &ask("bob", "cluster_status_plaintext"), &["400 Bad Request", "`bob`"])?;
+    world.says(other, &ask("anna", "repetitions?resource=vault"), &["200 OK"])?;
+    world.says(other, &ask("anna", "open_disks"), &["403"])?;
+    let remove = format!("'remove_nodes_from_cib?data_json=%5B%22{}%22%5D'", world.name(dc));
+    world.says(other, &ask("anna", &remove), &["400 Bad Request", "`anna`"])?;
+
+    world.does(dc, "pcs acl user delete anna")?;
+    world.until_says(other, "cat /run/events", &["do not let user `anna`"])?;
+    world.does(dc, "pcs acl disable")?;
+    let read = format!("systole as-user bob {READ_FILES}");
+    world.until(dc, &read, "files that the group can read", |said| said.code == 0)
+}
+
+fn masking(world: &World, dc: usize) -> Told {
+    world.does(
+        dc,
+        "pcs resource update vault pin=hush-3 api_token=hush-4 url=db://user:hush-5@db note=third",
+    )?;
+    world.does(dc, "pcs alert create id=chat path=/bin/true")?;
+    world.does(dc, "pcs alert recipient add chat id=room value=https://localhost/hush-6")?;
+    world.does(dc, "pcs alert recipient update room value=https://localhost/hush-7")?;
+    world.does(
+        dc,
+        "pcs stonith update $(pcs stonith status | awk '{ print $2; exit }') pcmk_delay_max=1",
+    )?;
+    world.until_says(
+        dc,
+        "pcs status history",
+        &["note=third", "db://user:******@db", "pcmk_delay_max=1"],
+    )?;
+    let home = world.started(dc, "vault")?;
+    world.does(home, "touch /run/refuse && pcs resource update vault note=fourth")?;
+    world.until_says(dc, "pcs status", &["****** refused"])?;
+    world.until_says(home, "cat /var/log/pacemaker/pacemaker.log", &["tried ******"])?;
+    world.says(
+        dc,
+        "pcs cluster report /run/report && tar -tjf /run/report.tar.bz2",
+        &["pengine/"],
+    )?;
+    for line in [
+        "pcs status history --full --output-format=json",
+        "pcs config checkpoint --full",
+        "pcs resource explain vault",
+        "cat /var/log/pacemaker/pacemaker.log /var/lib/pacemaker/events/*",
+        "tar -xjOf /run/report.tar.bz2",
+    ] {
+        world.says(dc, line, &["******"])?;
+        lacks(world, dc, line, &[SECRET])?;
+    }
+    world.says(dc, "pcs resource config vault", &["pin=hush-3"]).map(drop)
+}
