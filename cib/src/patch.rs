@@ -15,6 +15,7 @@ use crate::digest;
 use crate::path::{self, Path};
 use crate::tree::{Content, Element};
 use crate::versions::Version;
+use crate::xml_reader::DEPTH_MAX;
 
 /// Why a patchset can't be applied.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -45,6 +46,11 @@ pub enum PatchError {
     /// Something the patchset changes is not there.
     #[error("the patch changes `{0}`, which the configuration does not have")]
     Missing(String),
+    /// The result could not be parsed again.
+    #[error(
+        "the patch puts more than {DEPTH_MAX} elements inside each other; nest them less deeply"
+    )]
+    TooDeep,
     /// The result is another document than the patchset was made from.
     #[error(
         "the patched configuration has digest {found} instead of {expected}; the patch was made for another configuration"
@@ -61,7 +67,7 @@ impl PatchError {
     /// Returns the exit status that tools use for it.
     pub fn code(&self) -> ExitCode {
         match self {
-            Self::NotAPatch(_) => ExitCode::DataErr,
+            Self::NotAPatch(_) | Self::TooDeep => ExitCode::DataErr,
             Self::Stale { .. } => ExitCode::Old,
             Self::Ahead { .. } => ExitCode::Config,
             Self::Missing(_) => ExitCode::NoSuch,
@@ -465,6 +471,9 @@ pub fn apply(old: &Element, patch: &Element) -> Result<Element, PatchError> {
                 Some(child) => new = child.clone(),
                 None => return Err(PatchError::NotAPatch("it creates nothing at the root".into())),
             },
+            Some("create") if path.len() + levels_below(change) > DEPTH_MAX => {
+                return Err(PatchError::TooDeep);
+            }
             Some("create") => {
                 let at = position(change)?.unwrap_or(usize::MAX);
                 let group = placed.entry((usize::MAX - path.len(), path)).or_default();
@@ -498,6 +507,10 @@ type Placed = BTreeMap<(usize, Path), Vec<(usize, Placing)>>;
 enum Placing {
     Made(Content),
     Moved(path::Step),
+}
+
+fn levels_below(element: &Element) -> usize {
+    element.children().map(|child| 1 + levels_below(child)).max().unwrap_or(0)
 }
 
 fn check_format(patch: &Element) -> Result<(), PatchError> {

@@ -23,7 +23,7 @@ pub struct ParseError {
 
 /// Elements may stand inside each other this deep; a CIB needs about 12, and what walks the tree
 /// recursively must not exhaust its stack.
-const DEPTH_MAX: usize = 200;
+pub(crate) const DEPTH_MAX: usize = 200;
 
 /// So many attributes an element may have beside the known ones; the longest that are written, the
 /// parameters in a transition graph, are some hundred. Each name is compared with those before it.

@@ -49,6 +49,9 @@ pub struct Query(Expr);
 /// Elements one question may look at: a hundred times all of a document of 10 MB.
 const VISITS_MAX: u64 = 8_000_000;
 
+/// Limits the rest of the work on one query: evaluated expressions, compared texts and copied nodes.
+const OPERATIONS_MAX: usize = 100_000_000;
+
 impl Query {
     /// Reads an XPath.
     ///
@@ -66,7 +69,7 @@ impl Query {
     /// # Errors
     /// When the question costs too much.
     pub fn select<'a>(&self, root: &'a Element) -> Result<Vec<Match<'a>>, XPathError> {
-        let mut eval = Eval { root, visits: 0 };
+        let mut eval = Eval { root, visits: 0, operations: 0 };
         let document = Node { chain: Vec::new(), place: Vec::new(), attribute: None };
         let Value::Nodes(nodes) =
             eval.expr(&self.0, &Context { node: &document, position: 1, size: 1 })?
@@ -152,6 +155,47 @@ impl<'a> Node<'a> {
             (None, None) => String::new(),
         }
     }
+
+    /// Estimates the operations that [`Node::text`] takes.
+    fn text_cost(&self) -> usize {
+        match (self.attribute, self.chain.last()) {
+            (None, Some(element)) => element.descendants().count(),
+            (Some(_), _) | (None, None) => 1,
+        }
+    }
+}
+
+/// Collects nodes. It drops duplicates as it grows, so its size depends on the document and not on the query.
+#[derive(Default)]
+struct NodeSet<'a> {
+    nodes: Vec<Node<'a>>,
+    /// The number of nodes after duplicates were last dropped.
+    distinct: usize,
+}
+
+impl<'a> NodeSet<'a> {
+    /// Sorting is not worth its time for fewer new nodes than this.
+    const SLACK: usize = 1 << 14;
+
+    fn add(&mut self, nodes: Vec<Node<'a>>) {
+        self.nodes.extend(nodes);
+        if self.nodes.len() > 4 * self.distinct + Self::SLACK {
+            self.drop_duplicates();
+        }
+    }
+
+    fn drop_duplicates(&mut self) {
+        let name = |node: &Node<'a>| node.attribute.map(|(name, _)| name);
+        self.nodes.sort_by(|a, b| (&a.place, name(a)).cmp(&(&b.place, name(b))));
+        self.nodes.dedup_by(|a, b| a.place == b.place && name(a) == name(b));
+        self.distinct = self.nodes.len();
+    }
+
+    /// Returns the nodes in document order, each once.
+    fn into_nodes(mut self) -> Vec<Node<'a>> {
+        self.drop_duplicates();
+        self.nodes
+    }
 }
 
 enum Value<'a> {
@@ -159,6 +203,17 @@ enum Value<'a> {
     Text(String),
     Number(f64),
     Truth(bool),
+}
+
+impl Value<'_> {
+    /// Estimates the operations that reading the value as text takes.
+    fn text_cost(&self) -> usize {
+        match self {
+            Self::Nodes(nodes) => nodes.iter().map(Node::text_cost).sum::<usize>().max(1),
+            Self::Text(text) => 1 + text.len() / 256,
+            Self::Number(_) | Self::Truth(_) => 1,
+        }
+    }
 }
 
 struct Context<'c, 'a> {
@@ -170,6 +225,7 @@ struct Context<'c, 'a> {
 struct Eval<'a> {
     root: &'a Element,
     visits: u64,
+    operations: usize,
 }
 
 impl<'a> Eval<'a> {
@@ -178,25 +234,51 @@ impl<'a> Eval<'a> {
         if self.visits > VISITS_MAX { Err(XPathError::TooCostly) } else { Ok(()) }
     }
 
+    /// Accounts for work other than walking the tree.
+    fn spend(&mut self, operations: usize) -> Result<(), XPathError> {
+        self.operations = self.operations.saturating_add(operations);
+        if self.operations > OPERATIONS_MAX { Err(XPathError::TooCostly) } else { Ok(()) }
+    }
+
+    /// Tells whether one of the operands has this truth value, and evaluates none after that one.
+    fn any_is(
+        &mut self,
+        wanted: bool,
+        operands: &[Expr],
+        context: &Context<'_, 'a>,
+    ) -> Result<bool, XPathError> {
+        for operand in operands {
+            if truth(&self.expr(operand, context)?) == wanted {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     fn expr(&mut self, expr: &Expr, context: &Context<'_, 'a>) -> Result<Value<'a>, XPathError> {
+        self.spend(1)?;
         Ok(match expr {
-            Expr::Or(a, b) => {
-                Value::Truth(truth(&self.expr(a, context)?) || truth(&self.expr(b, context)?))
-            }
-            Expr::And(a, b) => {
-                Value::Truth(truth(&self.expr(a, context)?) && truth(&self.expr(b, context)?))
-            }
-            Expr::Compare(operator, a, b) => {
-                let (a, b) = (self.expr(a, context)?, self.expr(b, context)?);
-                Value::Truth(compare(*operator, &a, &b))
-            }
-            Expr::Union(a, b) => match (self.expr(a, context)?, self.expr(b, context)?) {
-                (Value::Nodes(mut a), Value::Nodes(b)) => {
-                    a.extend(b);
-                    Value::Nodes(a)
+            Expr::Or(operands) => Value::Truth(self.any_is(true, operands, context)?),
+            Expr::And(operands) => Value::Truth(!self.any_is(false, operands, context)?),
+            Expr::Compare(first, rest) => {
+                let mut left = self.expr(first, context)?;
+                for (operator, right) in rest {
+                    let right = self.expr(right, context)?;
+                    self.spend(left.text_cost().saturating_mul(right.text_cost()))?;
+                    left = Value::Truth(compare(*operator, &left, &right));
                 }
-                _ => return Err(XPathError::NoElements),
-            },
+                left
+            }
+            Expr::Union(operands) => {
+                let mut all = NodeSet::default();
+                for operand in operands {
+                    let Value::Nodes(nodes) = self.expr(operand, context)? else {
+                        return Err(XPathError::NoElements);
+                    };
+                    all.add(nodes);
+                }
+                Value::Nodes(all.into_nodes())
+            }
             Expr::Path(path) => Value::Nodes(self.path(path, context.node)?),
             Expr::Text(text) => Value::Text(text.clone()),
             Expr::Number(number) => Value::Number(*number),
@@ -213,6 +295,10 @@ impl<'a> Eval<'a> {
         let mut values = Vec::new();
         for argument in arguments {
             values.push(self.expr(argument, context)?);
+        }
+        if matches!(function, Function::Contains | Function::StartsWith | Function::StringLength) {
+            let cost = values.iter().map(Value::text_cost).sum();
+            self.spend(if values.is_empty() { context.node.text_cost() } else { cost })?;
         }
         let as_text = |at: usize| values.get(at).map_or_else(|| context.node.text(), text);
         #[expect(clippy::cast_precision_loss, reason = "XPath's numbers are doubles")]
@@ -244,16 +330,15 @@ impl<'a> Eval<'a> {
         let document = Node { chain: Vec::new(), place: Vec::new(), attribute: None };
         let mut nodes = vec![if path.absolute { document } else { from.clone() }];
         for step in &path.steps {
-            let mut next = Vec::new();
+            if let [node] = nodes.as_slice() {
+                nodes = self.step(step, node)?;
+                continue;
+            }
+            let mut next = NodeSet::default();
             for node in &nodes {
-                next.extend(self.step(step, node)?);
+                next.add(self.step(step, node)?);
             }
-            if nodes.len() > 1 {
-                let key = |n: &Node<'a>| (n.place.clone(), n.attribute.map(|(name, _)| name));
-                next.sort_by_cached_key(key);
-                next.dedup_by_key(|n| key(n));
-            }
-            nodes = next;
+            nodes = next.into_nodes();
         }
         Ok(nodes)
     }
@@ -261,6 +346,7 @@ impl<'a> Eval<'a> {
     fn step(&mut self, step: &Step, from: &Node<'a>) -> Result<Vec<Node<'a>>, XPathError> {
         let mut nodes = Vec::new();
         self.axis(step.axis, from, &mut nodes, step.name.as_deref())?;
+        self.spend(nodes.iter().map(|node| node.chain.len()).sum())?;
         for predicate in &step.predicates {
             let size = nodes.len();
             let mut kept = Vec::new();
@@ -435,7 +521,7 @@ fn compare_single(operator: Comparison, a: &Value<'_>, b: &Value<'_>) -> bool {
 mod tests {
     use proptest::prelude::*;
 
-    use super::{Query, XPathError, at_mut, select};
+    use super::{Node, NodeSet, Query, XPathError, at_mut, select};
     use crate::{Element, parse};
 
     fn document() -> Element {
@@ -533,6 +619,40 @@ mod tests {
         }
         let outcome = select(&wide, "//a[//a[//a[//b]]]");
         assert_eq!(outcome.unwrap_err(), XPathError::TooCostly);
+    }
+
+    #[test]
+    fn comparing_large_node_sets_counts_against_the_limit() {
+        let mut wide = Element::new("cib");
+        for _ in 0..20_000 {
+            wide.push(Element::new("a"));
+        }
+        assert_eq!(select(&wide, "/cib[a != a]").unwrap_err(), XPathError::TooCostly);
+    }
+
+    #[test]
+    fn long_chains_of_operators_do_not_overflow_the_stack() {
+        let root = Element::new("a");
+        for (link, count) in [("|.", 32_000), (" or .", 12_000), (" and .", 10_000), ("=.", 32_000)]
+        {
+            let query = format!("/a[.{}]", link.repeat(count));
+            assert_eq!(select(&root, &query).map(|found| found.len()), Ok(1), "{link}");
+        }
+    }
+
+    #[test]
+    fn a_union_has_each_node_once() {
+        assert_eq!(select(&document(), "/cib[count(//op | //op) = 1]").unwrap().len(), 1);
+    }
+
+    #[test]
+    fn a_node_set_does_not_grow_with_duplicates() {
+        let mut set = NodeSet::default();
+        let node = Node { chain: Vec::new(), place: Vec::new(), attribute: None };
+        for _ in 0..4 {
+            set.add(vec![node.clone(); NodeSet::SLACK]);
+            assert!(set.nodes.len() < 2 * NodeSet::SLACK);
+        }
     }
 
     proptest! {

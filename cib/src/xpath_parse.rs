@@ -2,13 +2,13 @@
 
 use super::xpath::XPathError;
 
-/// What an expression is made of.
+/// An expression. A chain of operators is a list, so that only brackets make the tree deeper.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Expr {
-    Or(Box<Expr>, Box<Expr>),
-    And(Box<Expr>, Box<Expr>),
-    Compare(Comparison, Box<Expr>, Box<Expr>),
-    Union(Box<Expr>, Box<Expr>),
+    Or(Vec<Expr>),
+    And(Vec<Expr>),
+    Compare(Box<Expr>, Vec<(Comparison, Expr)>),
+    Union(Vec<Expr>),
     Path(LocationPath),
     Text(String),
     Number(f64),
@@ -130,20 +130,30 @@ impl<'a> Parser<'a> {
         if self.take(token) { Ok(()) } else { Err(self.error(format!("`{token}` is missing"))) }
     }
 
-    fn or(&mut self) -> Result<Expr, XPathError> {
-        let mut left = self.and()?;
-        while self.take_word("or") {
-            left = Expr::Or(Box::new(left), Box::new(self.and()?));
+    /// Parses operands between equal operators. A single operand is returned as it is.
+    fn chain(
+        &mut self,
+        operand: fn(&mut Self) -> Result<Expr, XPathError>,
+        take_operator: fn(&mut Self) -> bool,
+        combine: fn(Vec<Expr>) -> Expr,
+    ) -> Result<Expr, XPathError> {
+        let first = operand(self)?;
+        if !take_operator(self) {
+            return Ok(first);
         }
-        Ok(left)
+        let mut operands = vec![first, operand(self)?];
+        while take_operator(self) {
+            operands.push(operand(self)?);
+        }
+        Ok(combine(operands))
+    }
+
+    fn or(&mut self) -> Result<Expr, XPathError> {
+        self.chain(Self::and, |parser| parser.take_word("or"), Expr::Or)
     }
 
     fn and(&mut self) -> Result<Expr, XPathError> {
-        let mut left = self.comparison()?;
-        while self.take_word("and") {
-            left = Expr::And(Box::new(left), Box::new(self.comparison()?));
-        }
-        Ok(left)
+        self.chain(Self::comparison, |parser| parser.take_word("and"), Expr::And)
     }
 
     fn comparison(&mut self) -> Result<Expr, XPathError> {
@@ -155,19 +165,16 @@ impl<'a> Parser<'a> {
             ("<", Comparison::Less),
             (">", Comparison::Greater),
         ];
-        let mut left = self.union()?;
+        let first = self.union()?;
+        let mut rest = Vec::new();
         while let Some((_, operator)) = OPERATORS.iter().find(|(token, _)| self.take(token)) {
-            left = Expr::Compare(*operator, Box::new(left), Box::new(self.union()?));
+            rest.push((*operator, self.union()?));
         }
-        Ok(left)
+        Ok(if rest.is_empty() { first } else { Expr::Compare(Box::new(first), rest) })
     }
 
     fn union(&mut self) -> Result<Expr, XPathError> {
-        let mut left = self.primary()?;
-        while self.take("|") {
-            left = Expr::Union(Box::new(left), Box::new(self.primary()?));
-        }
-        Ok(left)
+        self.chain(Self::primary, |parser| parser.take("|"), Expr::Union)
     }
 
     fn primary(&mut self) -> Result<Expr, XPathError> {

@@ -177,6 +177,19 @@ fn trees() -> impl Strategy<Value = Element> {
     })
 }
 
+#[test]
+fn a_patch_cannot_nest_elements_deeper_than_the_parser_reads() {
+    let nested = |levels| format!("{}text{}", "<a>".repeat(levels), "</a>".repeat(levels));
+    let old = parse(&nested(150)).unwrap();
+    let add = |levels| {
+        let (path, content) = ("/a".repeat(150), nested(levels));
+        let change = format!(r#"<change operation="create" path="{path}">{content}</change>"#);
+        apply(&old, &parse(&format!(r#"<diff format="2">{change}</diff>"#)).unwrap())
+    };
+    parse(&add(50).unwrap().to_xml()).unwrap();
+    assert_eq!(add(51), Err(PatchError::TooDeep));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 256, failure_persistence: None, ..ProptestConfig::default() })]
 
