@@ -40,12 +40,28 @@ enum Token {
 /// Files that include each other deeper than this include themselves.
 const DEPTH_MAX: usize = 8;
 
+/// The text may grow by this many bytes through variables and repeated includes, beyond four times its size.
+const EXPANSION_BYTES_MAX: usize = 1 << 20;
+
+/// Limits the recursion of the reader. Real files nest five blocks.
+const NESTING_MAX: usize = 32;
+
 /// Reads a file with those that it includes.
 pub(super) fn read(file: &File, all: &[File], plan: &mut Plan) -> Vec<Entry> {
-    let mut tokens = Vec::new();
-    let mut names = BTreeMap::new();
-    tokenize(file, all, 0, &mut names, &mut tokens, plan);
-    let mut reader = Reader { tokens, at: 0, open: Vec::new(), plan };
+    let bytes: usize =
+        all.iter().flat_map(|file| &file.lines).map(|line| line.text.len() + 1).sum();
+    let bytes_left = 4 * bytes + EXPANSION_BYTES_MAX;
+    let mut tokenizer =
+        Tokenizer { all, names: BTreeMap::new(), tokens: Vec::new(), bytes_left, plan };
+    if let Err(place) = tokenizer.tokenize(file, 0) {
+        let text = format!(
+            "variables or includes make {} too long, so it is not read: look for one that names itself",
+            file.name
+        );
+        plan.say(Kind::Unread, &place, text);
+        return Vec::new();
+    }
+    let mut reader = Reader { tokens: tokenizer.tokens, at: 0, open: Vec::new(), plan };
     let mut entries = Vec::new();
     while reader.at < reader.tokens.len() {
         entries.extend(reader.entries());
@@ -88,43 +104,59 @@ fn meant<'a>(file: &File, written: &str, all: &'a [File]) -> Vec<&'a File> {
     called_so().filter(is_of_node).filter(is_part).collect()
 }
 
-fn tokenize(
-    file: &File,
-    all: &[File],
-    depth: usize,
-    names: &mut BTreeMap<String, String>,
-    tokens: &mut Vec<(Token, Place)>,
-    plan: &mut Plan,
-) {
-    for line in &file.lines {
-        let place = file.place(line.number);
-        let text = without_comment(&line.text, &['#', '!']).trim();
-        let text = conditional(text, file, &place, plan);
-        if let Some((name, value)) = text.strip_prefix('$').and_then(|text| text.split_once('=')) {
-            names.insert(name.trim().to_owned(), value.trim().to_owned());
-            continue;
-        }
-        if text.starts_with('~') {
-            let text = "repeated lines (~SEQ, ~LST) are not read: write them out";
-            plan.say(Kind::Unread, &place, text);
-            continue;
-        }
-        if text.starts_with("include") && depth < DEPTH_MAX {
-            let written = text.split_whitespace().nth(1).unwrap_or_default();
-            let written = written.trim_matches(['"', '\'']);
-            let files = meant(file, written, all);
-            if files.is_empty() {
-                plan.say(Kind::Unread, &place, format!("includes {written}: import it, too"));
+/// Turns lines into tokens, with included files and the values of variables in their places.
+struct Tokenizer<'a> {
+    all: &'a [File],
+    names: BTreeMap<String, String>,
+    tokens: Vec<(Token, Place)>,
+    /// The number of bytes that may still be read. Variables and includes can multiply a text without limit.
+    bytes_left: usize,
+    plan: &'a mut Plan,
+}
+
+impl Tokenizer<'_> {
+    /// Appends the tokens of a file. The error is the line at which the text became too long.
+    fn tokenize(&mut self, file: &File, depth: usize) -> Result<(), Place> {
+        for line in &file.lines {
+            let place = file.place(line.number);
+            self.spend(line.text.len() + 1).ok_or_else(|| place.clone())?;
+            let text = without_comment(&line.text, &['#', '!']).trim();
+            let text = conditional(text, file, &place, self.plan);
+            let definition = text.strip_prefix('$').and_then(|text| text.split_once('='));
+            if let Some((name, value)) = definition {
+                self.names.insert(name.trim().to_owned(), value.trim().to_owned());
+                continue;
             }
-            for other in files {
-                tokenize(other, all, depth + 1, names, tokens, plan);
+            if text.starts_with('~') {
+                let text = "repeated lines (~SEQ, ~LST) are not read: write them out";
+                self.plan.say(Kind::Unread, &place, text);
+                continue;
             }
-            continue;
+            if text.starts_with("include") && depth < DEPTH_MAX {
+                let written = text.split_whitespace().nth(1).unwrap_or_default();
+                let written = written.trim_matches(['"', '\'']);
+                let files = meant(file, written, self.all);
+                if files.is_empty() {
+                    let text = format!("includes {written}: import it, too");
+                    self.plan.say(Kind::Unread, &place, text);
+                }
+                for other in files {
+                    self.tokenize(other, depth + 1)?;
+                }
+                continue;
+            }
+            let filled = filled_in(text, &self.names, &mut self.bytes_left);
+            for token in words(&filled.ok_or_else(|| place.clone())?) {
+                self.tokens.push((token, place.clone()));
+            }
+            self.tokens.push((Token::End, place));
         }
-        for token in words(&filled_in(text, names)) {
-            tokens.push((token, place.clone()));
-        }
-        tokens.push((Token::End, place));
+        Ok(())
+    }
+
+    fn spend(&mut self, bytes: usize) -> Option<()> {
+        self.bytes_left = self.bytes_left.checked_sub(bytes)?;
+        Some(())
     }
 }
 
@@ -148,15 +180,22 @@ fn conditional<'a>(text: &'a str, file: &File, place: &Place, plan: &mut Plan) -
     }
 }
 
-/// Puts values in the place of `$NAME` and `${NAME}`.
-fn filled_in(text: &str, names: &BTreeMap<String, String>) -> String {
+/// Puts values in the place of `$NAME` and `${NAME}`. Returns `None` if they take more than `bytes_left`.
+fn filled_in(
+    text: &str,
+    names: &BTreeMap<String, String>,
+    bytes_left: &mut usize,
+) -> Option<String> {
     let mut text = text.to_owned();
     // a value may name others
     for _ in 0..DEPTH_MAX {
         let before = text.clone();
         for (name, value) in names {
-            text = text.replace(&format!("${{{name}}}"), value);
-            let plain = format!("${name}");
+            let (braced, plain) = (format!("${{{name}}}"), format!("${name}"));
+            *bytes_left = bytes_left.checked_sub(text.matches(&braced).count() * value.len())?;
+            text = text.replace(&braced, value);
+            let uses = text.split(' ').filter(|word| *word == plain).count();
+            *bytes_left = bytes_left.checked_sub(uses * value.len())?;
             let words = text.split(' ').map(|word| if word == plain { value } else { word });
             text = words.collect::<Vec<&str>>().join(" ");
         }
@@ -164,7 +203,7 @@ fn filled_in(text: &str, names: &BTreeMap<String, String>) -> String {
             break;
         }
     }
-    text
+    Some(text)
 }
 
 /// Splits a line into words and braces.
@@ -273,6 +312,14 @@ impl Reader<'_> {
 
     /// Reads what is behind an opening brace, and the closing one.
     fn block(&mut self, head: &Entry) -> Vec<Entry> {
+        if self.open.len() == NESTING_MAX {
+            let text = format!(
+                "more than {NESTING_MAX} blocks are open, so the rest is not read: add the missing '}}'"
+            );
+            self.plan.say(Kind::Unread, &head.place, text);
+            self.at = self.tokens.len();
+            return Vec::new();
+        }
         self.open.push(head.key.clone());
         let inside = self.entries();
         self.open.pop();
@@ -288,5 +335,42 @@ impl Reader<'_> {
             }
         }
         inside.into_iter().flat_map(|entry| keys::apart(&head.key, entry)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Facts, Source, import};
+
+    fn remarks(files: &[(&str, String)]) -> String {
+        let source = |(name, text): &(&str, String)| Source {
+            name: (*name).to_owned(),
+            node: None,
+            bytes: text.clone().into_bytes(),
+        };
+        import(&files.iter().map(source).collect::<Vec<_>>(), &Facts::default()).remarks_text()
+    }
+
+    #[test]
+    fn endless_nesting_is_reported() {
+        let text = format!("global_defs {}", "{".repeat(100_000));
+        assert!(remarks(&[("keepalived.conf", text)]).contains("more than 32 blocks are open"));
+    }
+
+    #[test]
+    fn a_variable_that_multiplies_itself_is_reported() {
+        for name in ["${A}", "$A "] {
+            let text = format!("$A={}\nglobal_defs {{\nrouter_id $A\n}}\n", name.repeat(100));
+            assert!(remarks(&[("keepalived.conf", text)]).contains("too long"), "{name}");
+        }
+    }
+
+    #[test]
+    fn files_that_include_each_other_many_times_are_reported() {
+        let including =
+            |name| format!("global_defs {{\n}}\n{}", format!("include {name}\n").repeat(30));
+        let files =
+            [("keepalived.conf", including("a")), ("a", including("b")), ("b", including("a"))];
+        assert!(remarks(&files).contains("too long"));
     }
 }
