@@ -10,4 +10,5 @@ mod kernel;
 mod nftables;
 pub mod service;
 
+pub use asking::{HttpRequest, replies};
 pub use ipvs::Synchronisation;

@@ -10,7 +10,7 @@ use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use socket2::{Domain, Socket, Type};
 
 use super::Plain;
-use super::simple::failed;
+use super::failed;
 
 /// So many connections begin before something else gets its turn.
 const AT_ONCE: usize = 32;

@@ -14,16 +14,17 @@ const ANSWER_MAX: usize = 1 << 20;
 
 /// What is asked for and what must come back.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Request<'a> {
-    pub(super) path: &'a str,
-    pub(super) host: Option<&'a str>,
-    pub(super) status: Status,
-    pub(super) expect: Option<&'a Regex>,
-    pub(super) digest: Option<&'a str>,
+pub struct HttpRequest<'a> {
+    pub path: &'a str,
+    pub host: Option<&'a str>,
+    pub status: Status,
+    pub expect: Option<&'a Regex>,
+    pub digest: Option<&'a str>,
 }
 
-impl Request<'_> {
-    pub(super) async fn send(
+impl HttpRequest<'_> {
+    /// Sends the request and checks the response.
+    pub async fn send(
         &self,
         mut stream: impl AsyncRead + AsyncWrite + Unpin,
         address: SocketAddr,

@@ -3,15 +3,18 @@
 mod connecting;
 mod http;
 mod programs;
+pub mod replies;
 mod simple;
 mod tls;
 
+use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use regex::bytes::Regex;
 
+pub use self::http::HttpRequest;
 use crate::core::{Answer, Check, Probe, Settings};
 
 /// What all checks of a director share.
@@ -62,7 +65,7 @@ impl Asker {
                 answer
             }
             Check::Http { path, tls } => self.page(probe, address, path, *tls).await,
-            Check::Smtp => simple::mail_server(address, expect).await,
+            Check::Smtp => replies::smtp(simple::connect(address).await?, expect).await,
             Check::Dns(name) => simple::name_server(address, name).await,
             Check::Udp => simple::datagram(address, self.timeout).await,
             Check::Ping => simple::echo(probe.ip).await,
@@ -73,7 +76,7 @@ impl Asker {
     }
 
     async fn page(&self, probe: &Probe, address: SocketAddr, path: &str, is_tls: bool) -> Plain {
-        let request = http::Request {
+        let request = HttpRequest {
             path,
             host: probe.host.as_deref(),
             status: probe.status,
@@ -92,6 +95,16 @@ impl Asker {
 
 fn address(probe: &Probe) -> SocketAddr {
     SocketAddr::new(probe.ip, probe.port.unwrap_or(0))
+}
+
+fn failed(error: &io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::ConnectionRefused => "it refuses connections".to_owned(),
+        io::ErrorKind::HostUnreachable | io::ErrorKind::NetworkUnreachable => {
+            "it cannot be reached".to_owned()
+        }
+        _ => error.to_string(),
+    }
 }
 
 fn late(patience: Duration) -> String {

@@ -1,61 +1,20 @@
-//! Checks that need a few packets: a connection, a mail server's greeting, a name, a datagram, an echo.
+//! Checks that need a few packets: a connection, a name, a datagram, an echo.
 
-use std::io;
 use std::net::{IpAddr, SocketAddr, UdpSocket as StdSocket};
 use std::time::Duration;
 
-use regex::bytes::Regex;
 use socket2::{Domain, Protocol, Socket, Type};
-use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpSocket, TcpStream, UdpSocket};
 
-use super::{Plain, as_expected};
+use super::replies::{self, DNS_ID};
+use super::{Plain, failed};
 
 /// A server that has no program on a port says so at once; silence after this is a good sign.
 const REFUSAL_PATIENCE: Duration = Duration::from_millis(300);
 
-pub(super) fn failed(error: &io::Error) -> String {
-    match error.kind() {
-        io::ErrorKind::ConnectionRefused => "it refuses connections".to_owned(),
-        io::ErrorKind::HostUnreachable | io::ErrorKind::NetworkUnreachable => {
-            "it cannot be reached".to_owned()
-        }
-        _ => error.to_string(),
-    }
-}
-
 pub(super) async fn connect(address: SocketAddr) -> Result<TcpStream, String> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() };
     socket.map_err(|error| failed(&error))?.connect(address).await.map_err(|error| failed(&error))
-}
-
-/// Reads the greeting, says hello, and takes its leave.
-pub(super) async fn mail_server(address: SocketAddr, expect: Option<&Regex>) -> Plain {
-    let mut stream = BufReader::new(connect(address).await?);
-    let greeting = answer(&mut stream, "220").await?;
-    as_expected(greeting.as_bytes(), expect)?;
-    stream.write_all(b"EHLO localhost\r\n").await.map_err(|error| failed(&error))?;
-    answer(&mut stream, "250").await?;
-    stream.write_all(b"QUIT\r\n").await.map_err(|error| failed(&error))
-}
-
-/// Reads an answer, which may have several lines, and wants this code.
-async fn answer(stream: &mut BufReader<TcpStream>, code: &str) -> Result<String, String> {
-    /// No greeting is that long.
-    const LINES_MAX: usize = 100;
-    let mut text = String::new();
-    for _ in 0..LINES_MAX {
-        let mut line = String::new();
-        stream.read_line(&mut line).await.map_err(|error| failed(&error))?;
-        if !line.starts_with(code) {
-            return Err(format!("it says `{}` instead of {code}", line.trim()));
-        }
-        text.push_str(&line);
-        if line.as_bytes().get(3) != Some(&b'-') {
-            return Ok(text);
-        }
-    }
-    Err("its answer does not end".to_owned())
 }
 
 async fn socket(address: SocketAddr) -> Result<UdpSocket, String> {
@@ -68,7 +27,7 @@ async fn socket(address: SocketAddr) -> Result<UdpSocket, String> {
 /// Asks for the address of a name.
 pub(super) async fn name_server(address: SocketAddr, name: &str) -> Plain {
     // a new port for each question, which tells answers apart
-    let mut question = vec![0x53, 0x59, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0];
+    let mut question = vec![DNS_ID[0], DNS_ID[1], 1, 0, 0, 1, 0, 0, 0, 0, 0, 0];
     for label in name.split('.').filter(|label| !label.is_empty()) {
         question.push(u8::try_from(label.len()).unwrap_or(0));
         question.extend(label.as_bytes());
@@ -79,14 +38,9 @@ pub(super) async fn name_server(address: SocketAddr, name: &str) -> Plain {
     let mut answer = [0; 512];
     loop {
         let length = socket.recv(&mut answer).await.map_err(|error| failed(&error))?;
-        if length < 12 || answer[..2] != question[..2] || answer[2] & 0x80 == 0 {
-            continue;
+        if let Some(result) = replies::dns(&answer[..length], name) {
+            return result;
         }
-        return match answer[3] & 0x0f {
-            0 => Ok(()),
-            3 => Err(format!("it knows no {name}")),
-            code => Err(format!("it answers with error {code}")),
-        };
     }
 }
 
@@ -103,9 +57,9 @@ pub(super) async fn datagram(address: SocketAddr, timeout: Duration) -> Plain {
 
 /// Sends an echo request and waits for its answer.
 pub(super) async fn echo(ip: IpAddr) -> Plain {
-    let (domain, protocol, question, reply) = match ip {
-        IpAddr::V4(_) => (Domain::IPV4, Protocol::ICMPV4, 8, 0),
-        IpAddr::V6(_) => (Domain::IPV6, Protocol::ICMPV6, 128, 129),
+    let (domain, protocol, question) = match ip {
+        IpAddr::V4(_) => (Domain::IPV4, Protocol::ICMPV4, 8),
+        IpAddr::V6(_) => (Domain::IPV6, Protocol::ICMPV6, 128),
     };
     let socket = Socket::new(domain, Type::RAW, Some(protocol)).map_err(|error| failed(&error))?;
     socket.connect(&SocketAddr::new(ip, 0).into()).map_err(|error| failed(&error))?;
@@ -123,10 +77,7 @@ pub(super) async fn echo(ip: IpAddr) -> Plain {
     let mut answer = [0; 256];
     loop {
         let length = socket.recv(&mut answer).await.map_err(|error| failed(&error))?;
-        // IPv4 packets come with their header
-        let header = if ip.is_ipv4() { usize::from(answer[0] & 0x0f) * 4 } else { 0 };
-        let message = answer[..length].get(header..).unwrap_or_default();
-        if message.first() == Some(&reply) && message.get(4..6) == Some(&mark[2..4]) {
+        if replies::is_echo(&answer[..length], ip, [mark[2], mark[3]]) {
             return Ok(());
         }
     }
