@@ -40,14 +40,16 @@ pub fn apply(state: &mut Option<Base>, record: Record) -> Result<(), Inconsisten
             if first <= snapshot {
                 return Err(Inconsistent::Rewritten { snapshot, found: first });
             }
-            let last = base.start_index + base.entries.len() as u64;
+            let last = base.start_index.saturating_add(base.entries.len() as u64);
             let keep = first
-                .checked_sub(base.start_index + 1)
-                .and_then(|keep| usize::try_from(keep).ok())
+                .checked_sub(base.start_index)
+                .and_then(|distance| usize::try_from(distance.checked_sub(1)?).ok())
                 .filter(|keep| *keep <= base.entries.len())
                 .ok_or(Inconsistent::Gap { last, found: first })?;
-            let contiguous =
-                (first..).zip(&append.entries).all(|(index, entry)| entry.index == index);
+            let contiguous = append
+                .entries
+                .windows(2)
+                .all(|pair| pair[0].index.checked_add(1) == Some(pair[1].index));
             if !contiguous {
                 return Err(Inconsistent::Gap { last: first, found: first });
             }
@@ -84,6 +86,13 @@ mod tests {
         let state = state.expect("a state");
         let kept: Vec<(u64, u64)> = state.entries.iter().map(|e| (e.index, e.term)).collect();
         assert_eq!(kept, [(6, 1), (7, 1), (8, 2)]);
+    }
+
+    #[test]
+    fn the_highest_index_does_not_overflow() {
+        let starting_at = |start_index| Some(Base { start_index, ..Base::default() });
+        assert!(apply(&mut starting_at(u64::MAX), entries([1], 1)).is_err());
+        assert!(apply(&mut starting_at(u64::MAX - 1), entries([u64::MAX, 0], 1)).is_err());
     }
 
     #[test]

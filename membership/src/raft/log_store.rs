@@ -224,47 +224,16 @@ impl LogStore {
         let mut file = OpenOptions::new().read(true).write(true).open(&path).map_err(io("open"))?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes).map_err(io("read"))?;
-        let damaged = |offset: usize, what: String| OpenError::Damaged {
-            path: path.clone(),
-            dir: self.dir.clone(),
-            offset: offset as u64,
-            what,
-        };
-
-        let mut state = None;
-        let mut at = 0;
-        let bad = loop {
-            match read_frame(&bytes, at) {
-                Ok(Some(frame)) => {
-                    for record in frame.records {
-                        durable::apply(&mut state, record)
-                            .map_err(|error: Inconsistent| damaged(at, error.to_string()))?;
-                    }
-                    at = frame.end;
-                }
-                Ok(None) => break None,
-                Err(what) => break Some(what),
-            }
-        };
-        let mut torn = None;
-        if let Some(what) = bad {
-            // The first frame was synced before the file got its name.
-            if at == 0 || is_called_synced(&bytes, at) {
-                return Err(damaged(at, what.to_owned()));
-            }
-            let written = bytes.len() - bytes.iter().rev().take_while(|byte| **byte == 0).count();
-            let lost = written.saturating_sub(at) as u64;
-            torn = Some(TornTail { path: path.clone(), offset: at as u64, bytes: lost });
-        }
-        if state.is_none() {
-            return Err(damaged(0, "it is empty".to_owned()));
-        }
-        let end = at as u64;
+        let Replayed { state, end, torn_bytes } = replay(&bytes).map_err(|damage| {
+            let Damage { offset, what } = damage;
+            OpenError::Damaged { path: path.clone(), dir: self.dir.clone(), offset, what }
+        })?;
+        let torn = torn_bytes.map(|bytes| TornTail { path: path.clone(), offset: end, bytes });
         // Also removes reserved space, which is reserved again when needed.
         file.set_len(end).map_err(io("shorten"))?;
         file.sync_all().map_err(io("sync"))?;
         self.segment = Some(Segment { file, path, end, synced: end, reserved: end });
-        Ok(Recovered { state, torn })
+        Ok(Recovered { state: Some(state), torn })
     }
 
     /// Writes one batch and, with `sync`, waits until it is on disk. After an error nothing of the
@@ -487,7 +456,8 @@ pub fn size_of(records: &[Record]) -> u64 {
     records.iter().map(|record| record.encoded_len() as u64).sum()
 }
 
-fn frame(records: &[Record], synced: u64) -> Vec<u8> {
+/// Encodes a batch as a frame. `synced` is the length of the file that is known to be on disk.
+pub fn frame(records: &[Record], synced: u64) -> Vec<u8> {
     // The archive has happened by the time the frame is read.
     let kept = |record: &&Record| !matches!(record.kind, Some(Kind::Archive(_)));
     let batch = Batch { records: records.iter().filter(kept).cloned().collect() };
@@ -501,6 +471,55 @@ fn frame(records: &[Record], synced: u64) -> Vec<u8> {
     let checksum = crc32fast::hash(&bytes[8..]);
     bytes[4..8].copy_from_slice(&checksum.to_le_bytes());
     bytes
+}
+
+/// The content of a log file.
+#[derive(Debug)]
+pub struct Replayed {
+    /// The state after the last complete frame.
+    pub state: Base,
+    /// The offset at which that frame ends.
+    pub end: u64,
+    /// The length of a half-written frame after `end`, if there is one.
+    pub torn_bytes: Option<u64>,
+}
+
+/// Damage in the part of a log file that was synced.
+#[derive(Debug)]
+pub struct Damage {
+    /// The offset of the bad frame.
+    pub offset: u64,
+    /// The defect of the frame.
+    pub what: String,
+}
+
+/// Applies all frames of a log file.
+pub fn replay(bytes: &[u8]) -> Result<Replayed, Damage> {
+    let damaged = |offset: usize, what: String| Damage { offset: offset as u64, what };
+    let mut state = None;
+    let mut at = 0;
+    let torn_bytes = loop {
+        match read_frame(bytes, at) {
+            Ok(Some(frame)) => {
+                for record in frame.records {
+                    durable::apply(&mut state, record)
+                        .map_err(|error: Inconsistent| damaged(at, error.to_string()))?;
+                }
+                at = frame.end;
+            }
+            Ok(None) => break None,
+            // The first frame was synced before the file got its name.
+            Err(what) if at == 0 || is_called_synced(bytes, at) => {
+                return Err(damaged(at, what.to_owned()));
+            }
+            Err(_) => {
+                let zeros = bytes.iter().rev().take_while(|byte| **byte == 0).count();
+                break Some((bytes.len() - zeros).saturating_sub(at) as u64);
+            }
+        }
+    };
+    let state = state.ok_or_else(|| damaged(0, "it is empty".to_owned()))?;
+    Ok(Replayed { state, end: at as u64, torn_bytes })
 }
 
 /// Reads the frame at an offset; `None` at a clean end (nothing, or reserved space).

@@ -24,6 +24,7 @@ mod peers;
 mod pump;
 pub mod record;
 mod recovery;
+mod screening;
 mod voters;
 
 #[cfg(test)]

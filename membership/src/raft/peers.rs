@@ -13,6 +13,7 @@ use super::event::{Effect, Offer, ResetReason};
 use super::lineage::{self, Relation, Weight};
 use super::record::{Ancestor, Context};
 use super::recovery::Inquiry;
+use super::screening;
 
 /// Milliseconds between greetings to a member that has not answered.
 const GREET_MS: u64 = 100;
@@ -494,7 +495,7 @@ impl Consensus {
     /// Gives one of raft's messages to raft, unless it could not be true.
     pub(super) fn step_raft(&mut self, from: NodeId, bytes: &[u8], out: &mut Vec<Effect>) {
         use eraftpb::MessageType as Kind;
-        let message = eraftpb::Message::decode(bytes).ok();
+        let message = eraftpb::Message::decode(bytes).ok().filter(screening::is_well_formed);
         let Some(message) = message
             .filter(|m| node_id(m.from) == Some(from) && node_id(m.to) == Some(self.config.node))
         else {
@@ -503,7 +504,7 @@ impl Consensus {
             )));
             return;
         };
-        let kind = Kind::try_from(message.msg_type).unwrap_or(Kind::MsgHup);
+        let kind = message.get_msg_type();
         let is_vote = matches!(kind, Kind::MsgRequestVote | Kind::MsgRequestPreVote);
         if is_vote && self.known_leader() == Some(from) {
             // Who asks for votes does not lead.
@@ -519,15 +520,16 @@ impl Consensus {
         let plausible = match kind {
             Kind::MsgRequestVote | Kind::MsgRequestPreVote => !blank,
             Kind::MsgAppend => !(blank && message.index == 0),
-            // Raft would take a commit index beyond its log for its own corruption.
-            Kind::MsgHeartbeat => message.commit <= last,
             Kind::MsgSnapshot => is_for_me(&message, self.config.node, blank),
             // Applying and counting a snapshot are two steps; no campaign between them.
             Kind::MsgTimeoutNow => !blank && own_index <= raw.raft.raft_log.applied(),
-            Kind::MsgPropose | Kind::MsgTransferLeader | Kind::MsgReadIndex => false,
+            Kind::MsgPropose
+            | Kind::MsgTransferLeader
+            | Kind::MsgReadIndex
+            | Kind::MsgReadIndexResp => false,
             _ => true,
         };
-        if !plausible {
+        if !plausible || screening::is_beyond_log(&message, raw.raft.term, last) {
             tracing::debug!(node = %from, ?kind, blank, "a message of the log was not for this state");
             return;
         }
