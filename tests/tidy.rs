@@ -17,12 +17,12 @@ const LAYERS: &[&[&str]] = &[
     &["pcs"],
     &["client"],
     &["pcs-cli", "tools", "pcsd", "node", "lab"],
-    &["sim", "ladder"],
+    &["sim", "ladder", "parsers"],
     &["systole"],
 ];
 
-/// The crates that talk to other processes.
-const MAY_USE_WIRE: &[&str] = &["client", "lrmd", "node", "pcs-cli", "pcsd", "tools"];
+/// The crates that talk to other processes, and the one that fuzzes their messages.
+const MAY_USE_WIRE: &[&str] = &["client", "lrmd", "node", "parsers", "pcs-cli", "pcsd", "tools"];
 
 /// What a core must not use, and why.
 const BANNED_IN_CORES: &[(&str, &str)] = &[
@@ -105,7 +105,7 @@ fn dependencies_of(manifest: &str) -> Vec<String> {
 fn directory_of(name: &str) -> PathBuf {
     match name {
         "systole" => root(),
-        "sim" | "ladder" => root().join("tests").join(name),
+        "sim" | "ladder" | "parsers" => root().join("tests").join(name),
         name => root().join(name),
     }
 }

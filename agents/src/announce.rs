@@ -148,7 +148,7 @@ pub(crate) fn who_has(name: &str, ip: Ipv4Addr) -> io::Result<Option<String>> {
     let mut frame = [0; 128];
     while Instant::now() < until {
         let Ok(length) = recv(socket.as_raw_fd(), &mut frame, MsgFlags::empty()) else { continue };
-        if let Some(theirs) = frame.get(..length).and_then(|frame| claims(frame, ip))
+        if let Some(theirs) = frame.get(..length).and_then(|frame| arp_claimant(frame, ip))
             && theirs != mac
         {
             return Ok(Some(theirs.map(|byte| format!("{byte:02x}")).join(":")));
@@ -157,8 +157,8 @@ pub(crate) fn who_has(name: &str, ip: Ipv4Addr) -> io::Result<Option<String>> {
     Ok(None)
 }
 
-/// Reads who claims an address in an ARP frame.
-fn claims(frame: &[u8], ip: Ipv4Addr) -> Option<Mac> {
+/// Returns the hardware address of the host that claims `ip` in an ARP frame.
+pub fn arp_claimant(frame: &[u8], ip: Ipv4Addr) -> Option<Mac> {
     if frame.get(12..14)? != ETHERTYPE_ARP || frame.get(28..32)? != ip.octets() {
         return None;
     }
@@ -205,9 +205,9 @@ mod tests {
         assert_eq!(frame[..6], BROADCAST);
         assert_eq!(frame[12..22], [8, 6, 0, 1, 8, 0, 6, 4, 0, 1]);
         assert_eq!((&frame[28..32], &frame[38..42]), (&ip.octets()[..], &ip.octets()[..]));
-        assert_eq!(claims(&frame, ip), Some(MAC));
-        assert_eq!(claims(&frame, Ipv4Addr::new(10, 9, 9, 1)), None);
-        assert_eq!(claims(&frame[..20], ip), None);
+        assert_eq!(arp_claimant(&frame, ip), Some(MAC));
+        assert_eq!(arp_claimant(&frame, Ipv4Addr::new(10, 9, 9, 1)), None);
+        assert_eq!(arp_claimant(&frame[..20], ip), None);
     }
 
     #[test]

@@ -33,7 +33,7 @@ use std::process::ExitCode;
 
 use model::OcfCode;
 
-pub use announce::announce_held;
+pub use announce::{announce_held, arp_claimant};
 use call::{Call, Failure};
 pub use ipaddr2::Addresses;
 

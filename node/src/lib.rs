@@ -2,7 +2,7 @@
 
 pub mod core;
 mod shell;
-mod wire;
+pub mod wire;
 
 pub use shell::{main, scheduler};
 pub use stonithd::runner as fence_runner;

@@ -13,7 +13,7 @@ use crate::core::message::{Action, Ask, Caller, Change, FenceWish, Outcome, Peer
 /// Bytes from a peer that make no message: another version's, or a broken one's.
 #[derive(Debug, thiserror::Error)]
 #[error("a message of this kind is unknown here: {0}")]
-pub(crate) struct Unknown(String);
+pub struct Unknown(String);
 
 pub(crate) fn change_from_wire(change: tools::Change) -> Change {
     Change {
@@ -152,10 +152,7 @@ fn outcome_from_wire(outcome: tools::Outcome) -> Outcome {
 }
 
 /// Returns what a tool wants to set, on a node that is resolved already.
-pub(crate) fn attribute_request(
-    node: NodeId,
-    request: tools::AttributeRequest,
-) -> (Caller, SetAttribute) {
+pub fn attribute_request(node: NodeId, request: tools::AttributeRequest) -> (Caller, SetAttribute) {
     let update = request.verb == i32::from(tools::attribute_request::Verb::Update as u8);
     let set = SetAttribute {
         node,
@@ -214,7 +211,7 @@ impl MessageWriter {
 
 /// Returns a message's wire form. crmd's own vocabulary (status changes, attributes) travels as
 /// its JSON, the same that the log and the journal hold.
-pub(crate) fn message_to_wire(message: PeerMessage) -> peer::message::Kind {
+pub fn message_to_wire(message: PeerMessage) -> peer::message::Kind {
     use peer::message::Kind;
     match message {
         PeerMessage::Raft(bytes) => Kind::Raft(bytes),
@@ -251,7 +248,7 @@ fn json<T: serde::Serialize>(value: &T) -> Vec<u8> {
 }
 
 /// Returns the message that a wire form means.
-pub(crate) fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unknown> {
+pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unknown> {
     use peer::message::Kind;
     let unknown = |e: &dyn std::fmt::Display| Unknown(e.to_string());
     Ok(match kind {

@@ -6,34 +6,34 @@ use serde::de::DeserializeOwned;
 
 /// The fields by name; the last of equal names counts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Form(BTreeMap<String, String>);
+pub struct Form(BTreeMap<String, String>);
 
 impl Form {
     /// Reads the query and the body.
-    pub(crate) fn parse(query: &str, body: &[u8]) -> Self {
+    pub fn parse(query: &str, body: &[u8]) -> Self {
         let query = form_urlencoded::parse(query.as_bytes()).into_owned();
         Self(query.chain(form_urlencoded::parse(body).into_owned()).collect())
     }
 
     /// Returns a field, empty when it is missing.
-    pub(crate) fn get(&self, name: &str) -> &str {
+    pub fn get(&self, name: &str) -> &str {
         self.0.get(name).map_or("", String::as_str)
     }
 
     /// Says whether a field is set to something that means yes.
-    pub(crate) fn flag(&self, name: &str) -> bool {
+    pub fn flag(&self, name: &str) -> bool {
         matches!(self.get(name), "1" | "true" | "on")
     }
 
     /// Reads the JSON in the field `data_json`.
-    pub(crate) fn json<T: DeserializeOwned>(&self) -> Result<T, String> {
+    pub fn json<T: DeserializeOwned>(&self) -> Result<T, String> {
         serde_json::from_str(self.get("data_json"))
             .map_err(|error| format!("the field 'data_json' cannot be read: {error}"))
     }
 }
 
 /// Finds a cookie in a `Cookie` header.
-pub(crate) fn cookie<'a>(header: &'a str, name: &str) -> Option<&'a str> {
+pub fn cookie<'a>(header: &'a str, name: &str) -> Option<&'a str> {
     header.split(';').find_map(|pair| {
         let (key, value) = pair.trim().split_once('=')?;
         (key == name).then_some(value)

@@ -9,7 +9,7 @@ mod certificate;
 mod disks;
 mod executor;
 mod files;
-mod form;
+pub mod form;
 mod host_facts;
 mod http;
 mod node_daemon;
