@@ -293,7 +293,11 @@ fn ancestors<'a>(known: &Identified<'a>, id: &str) -> Vec<&'a Element> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Fate, differences};
+    use super::{Element, ElementChange, Fate, Masking};
+
+    fn differences(before: &Element, after: &Element) -> Vec<ElementChange> {
+        super::differences(before, after, &Masking::without_metadata())
+    }
 
     #[test]
     fn only_the_outermost_of_what_is_new_is_named() {

@@ -2,6 +2,7 @@
 
 use cib::edit::{self, Request};
 use cib::path::Path;
+use cib::secrets::Masking;
 use cib::{Element, digest, patch, patch_words, upgrade, validate};
 
 use crate::{Parser, SEPARATOR, Target, split, texts, utf16};
@@ -97,7 +98,7 @@ fn patches() -> Vec<Vec<u8>> {
 
 fn apply_patch(input: &[u8]) -> bool {
     let (old, Some(patch)) = (document(), parse(input)) else { return false };
-    std::hint::black_box(patch_words::in_words(&old, &patch));
+    std::hint::black_box(patch_words::in_words(&old, &patch, &Masking::without_metadata()));
     let Ok(new) = edit::apply(&old, &Request::Patch(patch)) else { return false };
     cib::parse(&new.to_xml()).expect("a patched document can be parsed");
     true
