@@ -102,6 +102,7 @@ impl Controller {
             Event::LeaveAsked { node } => self.leave_asked(now, node, out),
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),
+            Event::CutOff(record) => self.propose(now, record, out),
             Event::BeingFenced(nodes) => self.set_being_fenced(now, nodes, out),
             Event::Unfenced { node, boot } => self.unfenced(now, node, boot, out),
             Event::FencingFailed { node, boot, ends_boot, reason } => {

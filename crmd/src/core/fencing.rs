@@ -179,6 +179,13 @@ impl Controller {
         }
     }
 
+    /// Removes the attributes by which the scheduler takes a node for unfenced.
+    pub(super) fn forget_unfencing(&mut self, node: NodeId, out: &mut Vec<Effect>) {
+        for name in DIGESTS.map(|(_, attribute)| attribute).into_iter().chain([UNFENCED]) {
+            self.set_attribute(node, name, None, out);
+        }
+    }
+
     /// Confirms the fencing that the current plan waits for; false if it waits for none.
     fn confirm_fencing(&mut self, node: NodeId, ends_boot: bool) -> bool {
         let Some(under_way) = self.fencings.end(node, ends_boot) else { return false };

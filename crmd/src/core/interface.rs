@@ -147,6 +147,8 @@ pub enum Event {
         /// Who says so and why it is to be believed.
         proof: String,
     },
+    /// A member was cut off from its storage or network before this node became the DC. The log lacks this record.
+    CutOff(NodeRecord),
     /// The nodes that any member's fencer is fencing.
     BeingFenced(BTreeSet<NodeId>),
     /// A node was switched on, or has its storage back.

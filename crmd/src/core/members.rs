@@ -355,6 +355,7 @@ impl Controller {
         }
         let first = member.answered(executor);
         let presence = Presence::Member(member.since());
+        self.quarantined_node_joined(node);
         let name = self.name(node);
         let before = self.history_of(node);
         let failures = self.uncounted_failures(node, boot, &records);

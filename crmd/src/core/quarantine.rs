@@ -95,9 +95,17 @@ impl Controller {
                 let is_idle = !self.in_flight.iter().any(|(key, _)| key.node == node);
                 if is_idle && unknown.as_ref().is_some_and(|unknown| unknown.iter().all(is_known)) {
                     self.quarantines.set(node, Stage::Released);
+                    self.forget_unfencing(node, out);
                     self.admit(now, node, out);
                 }
             }
+        }
+    }
+
+    /// Repeats the order to stop when a node has joined again: a broken connection may have lost it.
+    pub(super) fn quarantined_node_joined(&mut self, node: NodeId) {
+        if self.quarantines.stage(node) == Some(&Stage::Stopping) {
+            self.quarantines.remove(node);
         }
     }
 

@@ -434,6 +434,7 @@ impl NodeCore {
         if duty == Duty::Dc {
             // a coordinator must ask the fencer: the answer lets the survivor of a pair go on alone
             self.tell_who_is_off(now);
+            self.tell_who_is_cut_off(now);
         }
     }
 

@@ -61,6 +61,12 @@ impl NodeCore {
         let targets: BTreeSet<NodeId> = self.fencer.targets().filter_map(|one| one.node).collect();
         let is_target = |node| targets.contains(&node);
         let view = self.admitted.filter(self.view.clone(), self.settings.me, is_target);
+        if self.consensus.voters().len() == 2 {
+            // A hidden boot that had met this log could go on alone, and this node would not fence it.
+            for node in self.others().into_iter().filter(|node| !view.members.contains_key(node)) {
+                self.tell_consensus(now, raft::Event::Condemned { node, condemned: true });
+            }
+        }
         if self.admitted.replace(&view) {
             self.tell_controller(now, controller::Event::View(view));
         }
@@ -318,6 +324,28 @@ impl NodeCore {
                 self.tell_controller(
                     now,
                     controller::Event::Fenced { node, boot: target.boot, proof },
+                );
+            }
+        }
+    }
+
+    /// Tells a new DC which members were cut off from their storage while nobody could record that.
+    pub(super) fn tell_who_is_cut_off(&mut self, now: Now) {
+        for member in self.view.members.values().cloned().collect::<Vec<_>>() {
+            let (node, boot) = (member.id, member.boot);
+            let target =
+                Target { name: member.name.to_string(), node: Some(node), boot: Some(boot) };
+            let is_known = self
+                .store
+                .records()
+                .get(&node)
+                .is_some_and(|known| known.state == RecordState::Fenced && known.boot == boot);
+            if let Some(record) = self.fencer.storage_fencing(&target).filter(|_| !is_known) {
+                let (proof, stays) = (record.proof.clone(), record.was_member);
+                let fenced = NodeRecord::new(node, boot, RecordState::Fenced);
+                self.tell_controller(
+                    now,
+                    controller::Event::CutOff(NodeRecord { proof, stays, ..fenced }),
                 );
             }
         }

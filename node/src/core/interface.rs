@@ -139,7 +139,7 @@ pub enum Input {
     /// What a fence agent says of itself, or why it says nothing.
     FenceAgentDescribed { agent: String, traits: Result<AgentTraits, String> },
     /// An earlier incarnation of this daemon started a fence agent; `FenceAgentEnded` follows.
-    FenceAgentInherited { run: u64, origin: stonithd::core::CallOrigin },
+    FenceAgentInherited { run: u64, origin: stonithd::core::CallOrigin, timeout_ms: u64 },
     /// A fence agent has ended: what it printed, or why it failed.
     FenceAgentEnded { run: u64, result: Result<String, String> },
     /// If this node is lost, its watchdog (timeout `watchdog_ms`) has reset it after `ends_after_ms`.

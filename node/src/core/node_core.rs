@@ -220,8 +220,8 @@ impl NodeCore {
                 self.journal.learn_secrets(&agent, traits.as_ref().ok());
                 self.tell_fencer(now, stonithd::core::Event::Described { agent, traits });
             }
-            Input::FenceAgentInherited { run, origin } => {
-                self.tell_fencer(now, stonithd::core::Event::Inherited { run, origin });
+            Input::FenceAgentInherited { run, origin, timeout_ms } => {
+                self.tell_fencer(now, stonithd::core::Event::Inherited { run, origin, timeout_ms });
             }
             Input::FenceAgentEnded { run, result } => {
                 self.tell_fencer(now, stonithd::core::Event::AgentEnded { run, result });

@@ -32,7 +32,8 @@ impl FenceAgents {
             tracing::info!(
                 "'{action}' of {device} was started before this node daemon, which waits for its result"
             );
-            let _receiver_is_ours = agents.ended.send(Input::FenceAgentInherited { run, origin });
+            let _receiver_is_ours =
+                agents.ended.send(Input::FenceAgentInherited { run, origin, timeout_ms });
             let result = Run::new(paths, run).resume(timeout_ms, agents.stop_signal(run));
             agents.report(run, device, action, result);
         }

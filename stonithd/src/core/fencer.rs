@@ -10,7 +10,7 @@ use pengine::FenceDevice;
 use super::catalog::Catalog;
 use super::clients::Clients;
 use super::cluster::Cluster;
-use super::context::Context;
+use super::context::{Context, cuts_storage};
 use super::discovery::Discovery;
 use super::fencing::{Cancellation, Fencing};
 use super::handover::Handovers;
@@ -101,7 +101,9 @@ impl Fencer {
                 self.context.catalog.set_traits(agent, traits);
                 self.discovery.prefetch_lists(&self.context, &mut self.jobs);
             }
-            Event::Inherited { run, origin } => self.jobs.inherit(&self.context, run, origin, out),
+            Event::Inherited { run, origin, timeout_ms } => {
+                self.jobs.inherit(run, origin, now.monotonic + timeout_ms, out);
+            }
             Event::AgentEnded { run, result } => {
                 self.jobs.agent_ended(&self.context, run, result, out);
             }
@@ -196,6 +198,12 @@ impl Fencer {
     /// Returns the confirmation that this boot of a node is off.
     pub fn proof(&self, target: &Target) -> Option<&str> {
         self.context.history.proof_of(target).map(|record| record.proof.as_str())
+    }
+
+    /// Returns the fencing that has cut this boot of a node off from its storage or network, unless that was undone.
+    pub fn storage_fencing(&self, target: &Target) -> Option<&Record> {
+        let Context { history, catalog, .. } = &self.context;
+        history.proof_of(target).filter(|record| cuts_storage(catalog, record))
     }
 
     fn me(&self) -> NodeId {

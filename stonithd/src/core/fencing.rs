@@ -8,8 +8,8 @@
 //!            +----------------- Restoring
 //! ```
 //!
-//! A fencing ends only when no agent acts for it any more. Until then its target gets no resources, so an agent
-//! that strikes late hits nothing that is in use.
+//! A fencing ends only when its agents have ended, or their members are lost or overdue. Until then its target gets
+//! no resources, so an agent that strikes late hits nothing that is in use.
 
 use model::{BootId, Monotonic, NodeId, Safeguard};
 
@@ -115,13 +115,13 @@ struct Evidence {
 /// The end of a fencing.
 pub(super) struct Ending {
     state: State,
-    /// The steps that complete a reboot.
-    power_on: Option<Sequence>,
+    /// The devices that must be switched on to complete a reboot.
+    power_on: Vec<String>,
 }
 
 impl Ending {
     fn with(state: State) -> Transition {
-        Transition::End(Self { state, power_on: None })
+        Transition::End(Self { state, power_on: Vec::new() })
     }
 }
 
@@ -163,6 +163,15 @@ impl Fencing {
         let call = Some(OpenCall::running(context.cluster.me(), call, deadline));
         let (role, phase) = (Role::Adoption { is_whole_level }, Phase::Acting { level, call });
         Self { role, phase, ..Self::new(context, record) }
+    }
+
+    /// Starts the `on` steps that are left of a reboot, for the devices of a new record. With a record of their own
+    /// all members know of them: a later fencing stops them first, and another member can take them over.
+    pub(super) fn power_on(context: &Context, record: &Record) -> Self {
+        let steps = Sequence::power_on(record.devices.clone());
+        let mut fencing = Self::new(context, record);
+        fencing.evidence.devices.clone_from(&record.devices);
+        Self { role: Role::PowerOn, phase: Phase::Restoring { steps, call: None }, ..fencing }
     }
 
     pub(super) fn request(&self) -> &Request {
@@ -272,13 +281,13 @@ impl Fencing {
         }
     }
 
-    /// Completes the record of a fencing that has ended. Also returns the steps that are left of a reboot.
+    /// Completes the record of a fencing that has ended. Also returns the devices that must be switched on again.
     pub(super) fn finish(
         self,
         context: &Context,
         ending: Ending,
         record: Record,
-    ) -> (Record, Option<PowerOn>) {
+    ) -> (Record, Vec<String>) {
         let Evidence { devices, proof, delegate, disproved, digests } = self.evidence;
         let record = Record {
             delegate: delegate.map(|node| context.cluster.name_of(node)),
@@ -290,8 +299,7 @@ impl Fencing {
             state: ending.state,
             ..record
         };
-        let steps = ending.power_on.filter(|steps| steps.current().is_some());
-        (record, steps.map(|steps| PowerOn { steps, offers: self.offers }))
+        (record, ending.power_on)
     }
 
     fn select(&mut self, context: &Context) -> Transition {
@@ -362,7 +370,7 @@ impl Fencing {
             return Transition::Continue(Phase::Verifying { level, deadline });
         }
         if self.must_interrupt(context, &level) {
-            return Transition::Continue(self.abandon(&level));
+            return Transition::Continue(self.abandon(context, &level));
         }
         match self.call_member(context, &level, out) {
             Some(call) => Transition::Wait(Phase::Acting { level, call: Some(call) }),
@@ -371,9 +379,17 @@ impl Fencing {
     }
 
     /// Gives up a level that has not failed. If the reason goes away, the fencing starts from the first level.
-    fn abandon(&mut self, level: &Sequence) -> Phase {
+    fn abandon(&mut self, context: &Context, level: &Sequence) -> Phase {
         self.selection = Selection::default();
-        Phase::Restoring { steps: level.power_on(), call: None }
+        self.restoring(context, level)
+    }
+
+    /// Returns the phase that undoes a level. A target that is to stay off gets its power back only if it is running.
+    fn restoring(&self, context: &Context, level: &Sequence) -> Phase {
+        let Request { target, action, .. } = &self.request;
+        let gets_power = *action == Action::Reboot || context.cluster.is_member(target);
+        let devices = if gets_power { level.interrupted() } else { Vec::new() };
+        Phase::Restoring { steps: Sequence::power_on(devices), call: None }
     }
 
     fn await_step(
@@ -440,10 +456,9 @@ impl Fencing {
             return Transition::Wait(Phase::Verifying { level, deadline });
         }
         if !still_answers {
-            return Transition::End(Ending {
-                state: State::Done,
-                power_on: Some(level.power_on()),
-            });
+            let is_reboot = self.request.action == Action::Reboot;
+            let power_on = if is_reboot { level.interrupted() } else { Vec::new() };
+            return Transition::End(Ending { state: State::Done, power_on });
         }
         let why = format!(
             "{}, but {} still answers; another host may have been switched off, see pcmk_host_map",
@@ -456,7 +471,7 @@ impl Fencing {
         self.evidence.devices.clear();
         self.evidence.delegate = None;
         self.evidence.disproved.extend(silencing().map(|step| step.device.clone()));
-        Transition::Continue(Phase::Restoring { steps: level.power_on(), call: None })
+        Transition::Continue(self.restoring(context, &level))
     }
 
     fn restore(
@@ -483,6 +498,11 @@ impl Fencing {
         let Some(step) = steps.current().filter(|_| !is_cancelled) else {
             return Transition::Continue(Phase::Selecting);
         };
+        if !self.offers.is_complete(now, &self.request)
+            && !self.offers.any(&step.device, |offer| offer.verified)
+        {
+            return Transition::Wait(Phase::Restoring { steps, call: None });
+        }
         if let Some(call) = self.call_member(context, &steps, out) {
             return Transition::Wait(Phase::Restoring { steps, call: Some(call) });
         }
@@ -626,21 +646,5 @@ impl Fencing {
                 && other.request.target.is_same(&own.request.target)
                 && rank(other) < rank(own)
         })
-    }
-}
-
-/// The `on` steps that are left of a reboot whose target is confirmed off.
-pub(super) struct PowerOn {
-    steps: Sequence,
-    offers: OfferTable,
-}
-
-impl PowerOn {
-    /// Starts the steps under a record of their own. All members then know that the target is being switched on,
-    /// and a later fencing stops that first.
-    pub(super) fn start(self, context: &Context, record: &Record) -> Fencing {
-        debug_assert_eq!(record.request.action, Action::On);
-        let phase = Phase::Restoring { steps: self.steps, call: None };
-        Fencing { role: Role::PowerOn, phase, offers: self.offers, ..Fencing::new(context, record) }
     }
 }

@@ -43,7 +43,7 @@ pub enum Event {
     /// What an agent says of itself, or why it says nothing.
     Described { agent: String, traits: Result<AgentTraits, String> },
     /// An earlier incarnation of this node daemon started an agent; `AgentEnded` follows.
-    Inherited { run: u64, origin: CallOrigin },
+    Inherited { run: u64, origin: CallOrigin, timeout_ms: u64 },
     /// An agent has ended: what it printed, or why it failed.
     AgentEnded { run: u64, result: Result<String, String> },
     /// This node has stood still, so its view may be outdated. It switches no node off before this time.

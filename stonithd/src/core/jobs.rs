@@ -173,25 +173,24 @@ impl Jobs {
         self.queue.push(Job::new(&device, work, state));
     }
 
-    /// Takes over an agent that an earlier incarnation of the node daemon started. An unfencing is stopped, because
-    /// the target may be fenced by now.
+    /// Takes over an agent that an earlier incarnation of the node daemon started. The cluster's unfencing is stopped,
+    /// because the target may be fenced by now.
     pub(super) fn inherit(
         &mut self,
-        context: &Context,
         run: u64,
         origin: CallOrigin,
+        deadline: Monotonic,
         out: &mut Outbox<'_>,
     ) {
-        if origin.request.as_ref().is_none_or(|request| !request.action.ends_boot())
-            && !origin.call.action.ends_boot()
-        {
+        let is_unfencing = |request: &Request| request.by_cluster && !request.action.ends_boot();
+        if !origin.call.action.ends_boot() && origin.request.as_ref().is_none_or(is_unfencing) {
             out.push(Effect::Stop { run });
         }
-        let deadline = Some(context.now.monotonic + origin.call.timeout_ms);
-        let state = JobState::Running { run, on_failure: OnFailure::Report };
+        let state = JobState::Running { run, on_failure: OnFailure::Retry };
         let device = origin.call.device.clone();
         let job = Job::new(&device, Work::Call { origin, adopted: None }, state);
-        self.queue.push(Job { deadline, attempts: 1, ..job });
+        // The number of earlier attempts is unknown, so there is no further one.
+        self.queue.push(Job { deadline: Some(deadline), attempts: u32::MAX, ..job });
     }
 
     /// Withdraws one call. The coordinator always gets a result, also if the call itself was lost.

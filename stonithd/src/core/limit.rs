@@ -7,6 +7,7 @@ use model::WallTime;
 
 use super::catalog::LIMIT_PROPERTY;
 use super::context::Context;
+use super::history::State;
 use super::request::Request;
 
 /// A fencing counts for this long.
@@ -28,7 +29,10 @@ pub(super) fn hold_reason(context: &Context, request: &Request) -> Option<String
     let is_recent = |at: WallTime| at + WINDOW_MS > now.wall && now.wall + WINDOW_MS > at;
     let mut targets: Vec<&str> = history
         .all()
-        .filter(|record| record.request.by_cluster && record.was_member && record.proves_off())
+        .filter(|record| record.request.by_cluster && record.was_member)
+        .filter(|record| {
+            record.state == State::Done && record.request.action.ends_boot() && !record.refuted
+        })
         .filter(|record| record.ended.is_some_and(is_recent))
         .map(|record| record.request.target.name.as_str())
         .filter(|name| *name != request.target.name)

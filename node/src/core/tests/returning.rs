@@ -62,8 +62,8 @@ fn a_node_that_reboots_while_its_device_is_slow_gets_no_resources_and_is_fenced_
     }
 }
 
-/// Returns a cluster that has cut the home of `a` off from the disks while that node stood still, and that node.
-fn cut_off_while_paused(count: u32) -> (Cluster, NodeId) {
+/// Returns a cluster whose device cuts off storage, and the home of `a`.
+fn with_shared_disks(count: u32) -> (Cluster, NodeId) {
     let mut cluster = Cluster::with(count, FENCED, &["a"]);
     cluster.cuts_storage = true;
     let meta = "<meta_attributes id='m'><nvpair id='m-p' name='provides' value='unfencing'/></meta_attributes>";
@@ -75,6 +75,12 @@ fn cut_off_while_paused(count: u32) -> (Cluster, NodeId) {
     );
     let home = prefer_follower(&mut cluster);
     cluster.fenced.clear();
+    (cluster, home)
+}
+
+/// Returns a cluster that has cut the home of `a` off from the disks while that node stood still, and that node.
+fn cut_off_while_paused(count: u32) -> (Cluster, NodeId) {
+    let (mut cluster, home) = with_shared_disks(count);
     cluster.host(home).stalled = true;
     let rest = without(&nodes(count), home);
     cluster.view(&rest, true);
@@ -136,5 +142,22 @@ fn a_node_that_was_cut_off_from_the_disks_serves_again_without_a_reboot() {
         let changes: Vec<&String> =
             done.filter(|done| *done == "stop a" || *done == "start a").collect();
         assert_eq!(changes[..2], ["stop a", "start a"], "{case}");
+    }
+}
+
+#[test]
+fn a_node_that_returns_while_it_is_being_cut_off_from_the_disks_is_unfenced_before_it_serves() {
+    for count in [2, 3] {
+        let (mut cluster, home) = with_shared_disks(count);
+        cluster.slow_agents = Some(Vec::new());
+        cluster.host(home).stalled = true;
+        cluster.view(&without(&nodes(count), home), true);
+        cluster.run(1_000);
+        resume(&mut cluster, home, count);
+        let [(node, run)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
+        cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
+        cluster.run(10_000);
+        assert_eq!(cluster.fenced, [format!("on n{home}")], "{count} nodes");
+        assert_eq!(cluster.home("a"), [home], "{count} nodes");
     }
 }

@@ -101,9 +101,19 @@ impl Fencer {
         }
     }
 
+    /// Ends a record whose coordinator is gone. If it was completing a reboot, one member takes that over.
     fn fail(&mut self, record: Record, why: String, out: &mut Outbox<'_>) {
-        let (state, ended) = (State::Failed(why), Some(self.context.now.wall));
-        self.publish(Record { state, ended, ..record }, out);
+        let Context { now, cluster, .. } = &self.context;
+        let is_heir = record.id.by == cluster.me() || cluster.view().lowest() == Some(cluster.me());
+        // Without quorum this node would not hear of a later fencing of the same target.
+        let may_resume = is_heir
+            && cluster.view().quorate
+            && !self.context.is_being_fenced(&record.request.target.name);
+        let (state, ended) = (State::Failed(why), Some(now.wall));
+        self.publish(Record { state, ended, ..record.clone() }, out);
+        if let Some(reboot) = record.completes.filter(|_| may_resume) {
+            self.complete_reboot(reboot, record.request, record.devices, out);
+        }
     }
 
     /// Stores a record. Returns `true` if the fencing has ended with it.

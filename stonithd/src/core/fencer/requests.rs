@@ -198,19 +198,27 @@ impl Fencer {
         };
         let fencing = self.fencings.remove(&id)?;
         let (record, power_on) = fencing.finish(&self.context, ending, record.clone());
-        let request = Request {
-            action: Action::On,
-            reason: "completes the reboot".to_owned(),
-            by_cluster: false,
-            ..record.request.clone()
-        };
-        self.publish(record, out);
-        if let Some(power_on) = power_on {
-            let record = Record { completes: Some(id), ..self.new_record(request, State::Pending) };
-            self.fencings.insert(record.id, power_on.start(&self.context, &record));
-            self.publish(record, out);
+        self.publish(record.clone(), out);
+        if !power_on.is_empty() {
+            self.complete_reboot(id, record.request, power_on, out);
         }
         Some(())
+    }
+
+    /// Switches the devices on again that the fencing `reboot` has switched off.
+    pub(super) fn complete_reboot(
+        &mut self,
+        reboot: FencingId,
+        request: Request,
+        devices: Vec<String>,
+        out: &mut Outbox<'_>,
+    ) {
+        let reason = "completes the reboot".to_owned();
+        let request = Request { action: Action::On, reason, by_cluster: false, ..request };
+        let record =
+            Record { completes: Some(reboot), devices, ..self.new_record(request, State::Pending) };
+        self.fencings.insert(record.id, Fencing::power_on(&self.context, &record));
+        self.publish(record, out);
     }
 
     fn new_record(&mut self, request: Request, state: State) -> Record {

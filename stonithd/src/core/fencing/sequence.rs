@@ -21,7 +21,7 @@ pub(super) struct Step {
 pub(super) enum StepEffect {
     /// The target loses its power. Nothing more is to be done with this device.
     CutsPower,
-    /// The target loses its power, and the device must be switched on again to complete the reboot.
+    /// The target loses its power, and the device can be switched on again: to complete a reboot, or to spare the target.
     InterruptsPower,
     /// The target loses its storage or network, and keeps running.
     CutsStorage,
@@ -56,7 +56,7 @@ impl Sequence {
     /// Returns the steps of a level. A reboot with several devices first switches all of them off, because a node
     /// with several power supplies is off only when all of them are.
     pub(super) fn for_level(devices: Vec<String>, action: Action, offers: &OfferTable) -> Self {
-        let is_split = action == Action::Reboot && devices.len() > 1;
+        let is_split = action.ends_boot() && devices.len() > 1;
         let step = |device: String| {
             let effect = if action == Action::On {
                 StepEffect::Restores
@@ -72,15 +72,16 @@ impl Sequence {
         Self::new(devices.into_iter().map(step).collect())
     }
 
-    /// Returns the steps that switch the devices on again that this sequence has switched off for a reboot.
-    pub(super) fn power_on(&self) -> Self {
-        let interrupted = self.done().filter(|step| step.effect == StepEffect::InterruptsPower);
-        let on = |step: &Step| Step {
-            device: step.device.clone(),
-            action: Action::On,
-            effect: StepEffect::Restores,
-        };
-        Self::new(interrupted.map(on).collect())
+    /// Returns the steps that switch these devices on.
+    pub(super) fn power_on(devices: Vec<String>) -> Self {
+        let on = |device| Step { device, action: Action::On, effect: StepEffect::Restores };
+        Self::new(devices.into_iter().map(on).collect())
+    }
+
+    /// Returns the devices that this sequence has switched off and that can be switched on again.
+    pub(super) fn interrupted(&self) -> Vec<String> {
+        let steps = self.done().filter(|step| step.effect == StepEffect::InterruptsPower);
+        steps.map(|step| step.device.clone()).collect()
     }
 
     pub(super) fn current(&self) -> Option<&Step> {

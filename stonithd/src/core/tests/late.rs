@@ -52,19 +52,6 @@ fn a_target_that_is_heard_again_is_spared_before_each_attempt() {
 }
 
 #[test]
-fn a_target_that_is_spared_in_the_middle_of_a_level_gets_its_power_back() {
-    let devices = [("a", "pcmk_host_check=none"), ("b", "pcmk_host_check=none|pcmk_delay_base=9s")];
-    let level = "<fencing-topology><fencing-level id='l' target='n3' index='1' devices='a,b'/></fencing-topology>";
-    let mut world = World::new(3, &config(&devices, level));
-    members(&mut world, &[1, 2]);
-    world.fence(1, request(3, Action::Reboot, true));
-    world.run(1_000);
-    members(&mut world, &[1, 2, 3]);
-    world.run(60_000);
-    assert_eq!(world.used, ["a off n3 on n1", "a on n3 on n1"]);
-}
-
-#[test]
 fn a_confirmation_does_not_end_a_fencing_whose_agent_still_runs() {
     let mut world = acting();
     world.tell(NodeId(3), Event::Confirm { target: target(4), client: "pcs".to_owned() });
@@ -86,18 +73,22 @@ fn the_member_that_runs_the_agent_takes_over_from_a_lost_coordinator() {
 
 #[test]
 fn a_restarted_daemon_waits_for_the_agent_that_it_has_inherited() {
+    let slow = [("f", "pcmk_host_check=none|pcmk_reboot_timeout=300")];
     for coordinator in [1, 2] {
-        let mut world = World::new(3, &config(ANY, ""));
+        let mut world = World::new(3, &config(&slow, ""));
         world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
         members(&mut world, &[1, 2]);
-        world.takes_ms = 4_000;
+        world.takes_ms = 100_000;
         world.fence(coordinator, request(3, Action::Reboot, true));
         let (node, run, call) = world.calls[0].clone();
-        world.restart(2, &config(ANY, ""));
-        world.tell(node, Event::Inherited { run, origin: call.origin.unwrap() });
+        world.restart(2, &config(&slow, ""));
+        world.tell(
+            node,
+            Event::Inherited { run, origin: call.origin.unwrap(), timeout_ms: call.timeout_ms },
+        );
         world.connect(1, 2);
         world.fence(1, request(3, Action::Reboot, true));
-        world.run(60_000);
+        world.run(120_000);
         assert_eq!(world.used, ["f reboot n3 on n2"], "coordinated by n{coordinator}");
         assert!(world.fencers[&NodeId(1)].is_off(&target(3)));
     }
@@ -139,4 +130,50 @@ fn a_delay_that_runs_out_during_a_standstill_does_not_strike_a_node_that_is_back
     members(&mut world, &[1, 2]);
     world.run(10_000);
     assert_eq!(world.used, [""; 0]);
+}
+
+/// Returns a cluster that has lost `n3`, whose two power supplies are the devices `a` and `b`.
+fn two_supplies(parameters_of_b: &str) -> World {
+    let devices = [("a", "pcmk_host_check=none"), ("b", parameters_of_b)];
+    let level = "<fencing-topology><fencing-level id='l' target='n3' index='1' devices='a,b'/></fencing-topology>";
+    let mut world = World::new(4, &config(&devices, level));
+    members(&mut world, &[1, 2, 4]);
+    world
+}
+
+#[test]
+fn a_target_that_is_spared_in_the_middle_of_a_level_gets_its_power_back() {
+    for action in [Action::Reboot, Action::Off] {
+        let mut world = two_supplies("pcmk_host_check=none|pcmk_delay_base=9s");
+        world.fence(1, request(3, action, true));
+        world.run(1_000);
+        members(&mut world, &[1, 2, 3, 4]);
+        world.run(60_000);
+        assert_eq!(world.used, ["a off n3 on n1", "a on n3 on n1"], "{action}");
+    }
+}
+
+#[test]
+fn a_target_that_is_to_stay_off_gets_no_power_back() {
+    for is_confirmed in [false, true] {
+        let mut world = two_supplies("pcmk_host_check=none|pcmk_delay_base=9s");
+        world.fence(1, request(3, Action::Off, true));
+        world.run(1_000);
+        if is_confirmed {
+            world.tell(NodeId(2), Event::Confirm { target: target(3), client: "pcs".to_owned() });
+        }
+        world.run(60_000);
+        assert!(world.used.iter().all(|used| used.contains(" off ")), "{:?}", world.used);
+    }
+}
+
+#[test]
+fn another_member_completes_a_reboot_whose_coordinator_is_lost() {
+    let mut world = two_supplies("pcmk_host_check=none");
+    world.takes_ms = 5_000;
+    world.fence(1, request(3, Action::Reboot, true));
+    world.run_until_used(3);
+    members(&mut world, &[2, 4]);
+    world.run(60_000);
+    assert_eq!(world.used[2..], ["a on n3 on n1", "a on n3 on n2", "b on n3 on n2"]);
 }

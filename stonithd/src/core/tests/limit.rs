@@ -54,3 +54,14 @@ fn a_clock_that_was_set_back_holds_no_fencing_for_longer() {
     world.run(1_000);
     assert_eq!(world.used.len(), 2, "{:?}", world.used);
 }
+
+#[test]
+fn a_member_that_was_unfenced_again_still_counts_for_the_limit() {
+    let mut world = World::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
+    world.unfence(false);
+    for (node, action) in [(2, Action::Off), (2, Action::On), (3, Action::Off)] {
+        world.fence(1, request(node, action, true));
+        world.run(1_000);
+    }
+    assert_eq!(world.used, ["f off n2 on n1", "f on n2 on n1"]);
+}
