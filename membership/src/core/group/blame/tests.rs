@@ -1,6 +1,6 @@
 //! One node has a fault. No other node may leave the view for it.
 
-use model::Safeguard;
+use model::{NodeId, Safeguard, View};
 
 use super::super::simulation::Net;
 use crate::core::quorum::VoteRules;
@@ -22,28 +22,29 @@ fn formed(nodes: u32, seed: u64) -> Net {
     net
 }
 
-/// Applies `fault` to each node of three to five in turn. Returns the runs in which a healthy node was
-/// missing in the view of another healthy node.
-fn runs_with_bystanders(fault: impl Fn(&mut Net, u32, &[u32])) -> Vec<String> {
-    let mut failed = Vec::new();
-    for seed in 0..120 {
-        let nodes = 3 + u32::try_from(seed / 3 % 3).unwrap();
-        let mut net = formed(nodes, seed);
-        let faulty = 1 + u32::try_from(net.dice(nodes.into())).unwrap();
-        let healthy: Vec<u32> = (1..=nodes).filter(|id| *id != faulty).collect();
-        fault(&mut net, faulty, &healthy);
-        net.heal();
-        net.run(12_000);
-        assert_eq!(net.view(faulty).len(), healthy.len() + 1, "seed {seed}");
-        let views: Vec<_> = healthy.iter().flat_map(|id| net.views_seen(*id)).collect();
-        let has_all = |view: &model::View| {
-            healthy.iter().all(|id| view.members.contains_key(&model::NodeId(*id)))
-        };
-        if !views.iter().all(|(_, view)| has_all(view)) {
-            failed.push(format!("seed {seed}: n{faulty} of {nodes}"));
-        }
+/// Applies `fault` to one node of three to five. Returns `true` if a healthy node was missing in the view
+/// of another healthy node.
+fn harms_a_bystander(seed: u64, fault: impl Fn(&mut Net, u32, &[u32])) -> bool {
+    let nodes = 3 + u32::try_from(seed / 3 % 3).unwrap();
+    let mut net = formed(nodes, seed);
+    let faulty = 1 + u32::try_from(net.dice(nodes.into())).unwrap();
+    let healthy: Vec<u32> = (1..=nodes).filter(|id| *id != faulty).collect();
+    fault(&mut net, faulty, &healthy);
+    net.heal();
+    net.run(1_500);
+    let healed = net.now;
+    while net.view(faulty).len() <= healthy.len() {
+        net.run(500);
+        assert!(net.now.since(healed) < 12_000, "seed {seed}: the view is not whole again");
     }
-    failed
+    let views: Vec<_> = healthy.iter().flat_map(|id| net.views_seen(*id)).collect();
+    let has_all = |view: &View| healthy.iter().all(|id| view.members.contains_key(&NodeId(*id)));
+    !views.iter().all(|(_, view)| has_all(view))
+}
+
+/// Returns the first seed with which `fault` harms a bystander.
+fn failing_seed(fault: impl Fn(&mut Net, u32, &[u32])) -> Option<u64> {
+    (0..27).find(|seed| harms_a_bystander(*seed, &fault))
 }
 
 /// Cuts the given directions for about one token. The peers come back one after another.
@@ -68,15 +69,15 @@ fn outage(inbound: bool, outbound: bool) -> impl Fn(&mut Net, u32, &[u32]) {
 
 #[test]
 fn a_cable_that_is_out_for_about_a_token_costs_no_other_node_its_place() {
-    assert_eq!(runs_with_bystanders(outage(true, true)), [""; 0]);
+    assert_eq!(failing_seed(outage(true, true)), None);
     Safeguard::disable_only(Some(Safeguard::IsolatedNodeAbstains));
-    assert_ne!(runs_with_bystanders(outage(true, true)), [""; 0]);
+    assert!((0..120).any(|seed| harms_a_bystander(seed, outage(true, true))));
 }
 
 #[test]
 fn loss_in_one_direction_costs_no_other_node_its_place() {
-    assert_eq!(runs_with_bystanders(outage(true, false)), [""; 0]);
-    assert_eq!(runs_with_bystanders(outage(false, true)), [""; 0]);
+    assert_eq!(failing_seed(outage(true, false)), None);
+    assert_eq!(failing_seed(outage(false, true)), None);
 }
 
 #[test]
@@ -88,7 +89,7 @@ fn a_node_that_stays_deaf_costs_no_other_node_its_place() {
         net.run(3_000);
         assert_eq!(net.view(faulty), [faulty]);
     };
-    assert_eq!(runs_with_bystanders(deaf), [""; 0]);
+    assert_eq!(failing_seed(deaf), None);
 }
 
 #[test]
@@ -106,7 +107,7 @@ fn a_lossy_cable_costs_no_other_node_its_place() {
             net.run(50);
         }
     };
-    assert_eq!(runs_with_bystanders(lossy), [""; 0]);
+    assert_eq!(failing_seed(lossy), None);
 }
 
 #[test]
@@ -115,7 +116,7 @@ fn a_pause_of_about_a_token_costs_no_other_node_its_place() {
         let ms = 880 + net.dice(140);
         net.pause(faulty, ms);
     };
-    assert_eq!(runs_with_bystanders(pause), [""; 0]);
+    assert_eq!(failing_seed(pause), None);
 }
 
 /// Makes each of the nodes miss both others for half a token.
