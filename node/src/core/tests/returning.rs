@@ -14,6 +14,12 @@ fn without(all: &[NodeId], lost: NodeId) -> Vec<NodeId> {
     all.iter().copied().filter(|node| *node != lost).collect()
 }
 
+/// Returns the actions of devices on one node. Another node may be unfenced when it gets its first resource.
+fn actions_on(cluster: &Cluster, node: NodeId) -> Vec<&str> {
+    let suffix = format!(" n{node}");
+    cluster.fenced.iter().filter_map(|action| action.strip_suffix(&suffix)).collect()
+}
+
 /// Has `a` prefer a node that is not the DC, and returns that node.
 fn prefer_follower(cluster: &mut Cluster) -> NodeId {
     let (dc, home) = (cluster.dc(), cluster.follower());
@@ -85,10 +91,7 @@ fn cut_off_while_paused(count: u32) -> (Cluster, NodeId) {
     let rest = without(&nodes(count), home);
     cluster.view(&rest, true);
     cluster.run(5_000);
-    assert_eq!(
-        (cluster.fenced.clone(), cluster.home("a").len()),
-        (vec![format!("reboot n{home}")], 2)
-    );
+    assert_eq!((actions_on(&cluster, home), cluster.home("a").len()), (vec!["reboot"], 2));
     (cluster, home)
 }
 
@@ -112,7 +115,7 @@ fn a_node_that_was_cut_off_from_the_disks_is_unfenced_only_when_it_runs_nothing(
         cluster.host(home).executor.stubborn.insert("a".into());
         resume(&mut cluster, home, count);
         let case = format!("{count} nodes, history lost: {forgets}");
-        assert_eq!(cluster.fenced.len(), 1, "{case}: {:?}", cluster.fenced);
+        assert_eq!(actions_on(&cluster, home), ["reboot"], "{case}");
         let dc = cluster.dc();
         let waiting = cluster.core(dc).waiting(cluster.clocks()).join("\n");
         assert!(
@@ -136,7 +139,7 @@ fn a_node_that_was_cut_off_from_the_disks_serves_again_without_a_reboot() {
         cluster.host(home).executor.done.clear();
         resume(&mut cluster, home, count);
         let case = format!("{count} nodes, history lost: {forgets}");
-        assert_eq!(cluster.fenced, [format!("reboot n{home}"), format!("on n{home}")], "{case}");
+        assert_eq!(actions_on(&cluster, home), ["reboot", "on"], "{case}");
         assert_eq!(cluster.home("a"), [home], "{case}");
         let done = cluster.host(home).executor.done.iter();
         let changes: Vec<&String> =
@@ -157,7 +160,7 @@ fn a_node_that_returns_while_it_is_being_cut_off_from_the_disks_is_unfenced_befo
         let [(node, run)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
         cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
         cluster.run(10_000);
-        assert_eq!(cluster.fenced, [format!("on n{home}")], "{count} nodes");
+        assert_eq!(actions_on(&cluster, home), ["on"], "{count} nodes");
         assert_eq!(cluster.home("a"), [home], "{count} nodes");
     }
 }
