@@ -187,6 +187,10 @@ impl NodeCore {
             // Both nodes have gone on alone. If the sender's log wins, it is asked to join this executor again.
             return self.executor.announce();
         }
+        if matches!(command, ExecutorCommand::GiveWay { .. }) && self.executor.dc() != Some(from) {
+            // This command carries no authority, so the executor could not refuse that of a former DC.
+            return;
+        }
         if let ExecutorCommand::Join { authority } = &command {
             if self.executor.has_served_alone() {
                 self.send(from, PeerMessage::Reunion(ReunionMessage::ServedAlone), out);

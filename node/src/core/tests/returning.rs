@@ -1,9 +1,9 @@
 //! Tests of nodes that return during or after their fencing.
 
-use model::{ExitCode, NodeId};
+use model::{ExecutorCommand, ExitCode, NodeId};
 
 use crate::core::interface::Input;
-use crate::core::message::{Action, FenceWish};
+use crate::core::message::{Action, FenceWish, PeerMessage};
 use crate::core::testing::{Cluster, FENCED};
 
 fn nodes(count: u32) -> Vec<NodeId> {
@@ -163,4 +163,14 @@ fn a_node_that_returns_while_it_is_being_cut_off_from_the_disks_is_unfenced_befo
         assert_eq!(actions_on(&cluster, home), ["on"], "{count} nodes");
         assert_eq!(cluster.home("a"), [home], "{count} nodes");
     }
+}
+
+#[test]
+fn only_the_dc_can_have_a_node_stop_everything() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    let home = prefer_follower(&mut cluster);
+    let from = without(&without(&nodes(3), home), cluster.dc())[0];
+    let command = ExecutorCommand::GiveWay { keeps_authority: true, only: None };
+    cluster.input(home, Input::Peer { from, message: PeerMessage::Command(command) });
+    assert_eq!(cluster.home("a"), [home]);
 }
