@@ -481,7 +481,13 @@ impl Context {
                 after.set("num_updates", "0");
                 cib_source::write(Path::new(&file), &after).or_else(|error| fail(error.chain()))
             }
-            None => self.push_live(before.clone(), after.clone()),
+            None => {
+                self.push_live(before.clone(), after.clone())?;
+                if crate::left_running::changes_management(before, after) {
+                    crate::left_running::warn_of_stopped_nodes(self);
+                }
+                Ok(())
+            }
         }
     }
 

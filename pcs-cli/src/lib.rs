@@ -23,6 +23,7 @@ mod host;
 pub(crate) mod hosts;
 mod import;
 mod json;
+mod left_running;
 mod local_auth;
 pub mod manual;
 mod node;

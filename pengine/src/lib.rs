@@ -31,6 +31,7 @@ pub use basics::plan::{
     Dot, Level, Message, Options, Plan, PlannedAction, Report, UtilizationLine,
 };
 pub use read::configuration::unfencing_provided;
+pub use read::node_status::lists_left_running;
 pub use report::attribute_names::AttributeNames;
 pub use report::fence_devices::{FenceDevice, read as fence_devices, unfencing_digests};
 pub use report::values::read as values;

@@ -239,6 +239,10 @@ pub fn still(why: &Still, explanation: &Explanation) -> String {
         Still::StopAll => "the property stop-all-resources is true".to_owned(),
         Still::NoFenceDevice => "the property stonith-enabled is true and there is no fence device; 'pcs stonith create' makes one".to_owned(),
         Still::Maintenance => "maintenance mode leaves it alone".to_owned(),
+        Still::LeftRunning { node } => format!(
+            "{node} was stopped and left it running; {}",
+            crate::left_running::remedy(node)
+        ),
         Still::Unmanaged => format!(
             "it is not managed; 'pcs resource manage {}' changes that",
             explanation.resource.split(':').next().unwrap_or_default()

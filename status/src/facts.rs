@@ -58,6 +58,7 @@ pub fn warnings(info: &LiveInfo, status: &Status) -> Vec<String> {
         ));
     }
     warnings.extend(crate::missing::lines(info, status));
+    warnings.extend(crate::left_running::warnings(status));
     warnings.extend(others.into_iter().map(with_time));
     warnings
 }

@@ -17,6 +17,7 @@ pub mod failures;
 pub mod fencings;
 pub mod last_known;
 mod last_operation;
+pub mod left_running;
 pub mod live;
 mod missing;
 pub mod monitor_html;

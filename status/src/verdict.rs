@@ -260,6 +260,10 @@ fn reason(explanation: &Explanation, document: &Element) -> Reason {
             "fencing is on (stonith-enabled), and there is no fence device",
             "pcs stonith create".to_owned(),
         ),
+        Still::LeftRunning { node } => Reason {
+            text: explain_text::still(still, explanation),
+            remedy: Some(format!("pcs cluster start {node}")),
+        },
         Still::Unmanaged => with("it is not managed", format!("pcs resource manage {id}")),
         Still::Blocked => {
             let nodes = explanation.active_on.iter().map(String::as_str);

@@ -15,6 +15,7 @@ use std::collections::BTreeMap;
 use model::{
     AgentAction, AgentSpec, ExecStatus, ExecutorCommand, NodeId, OpRecord, Operation, ResourceId,
 };
+use pengine::status::Status;
 
 use super::controller::Controller;
 use super::graph::{ActionId, ActionKind, GraphAction};
@@ -65,9 +66,21 @@ impl Controller {
         let limits = self.limits(&transition);
         let (number, plan) = (transition.number, transition.plan);
         let early_results = &mut transition.early_results;
-        transition
-            .runner
-            .fire_all(&limits, |action| self.begin(now, number, action, early_results, out));
+        // the scheduler orders no shutdown and no promotion after probes, so the probes are sent first
+        let mut has_postponed = false;
+        transition.runner.fire_all(&limits, |action| {
+            if matches!(action.task, Task::Shutdown | Task::Agent(AgentAction::Promote)) {
+                has_postponed = true;
+                return Began::NotYet;
+            }
+            self.begin(now, number, action, early_results, &mut None, out)
+        });
+        if has_postponed {
+            let status = &mut None;
+            transition.runner.fire_all(&limits, |action| {
+                self.begin(now, number, action, early_results, status, out)
+            });
+        }
         let progress = transition.runner.progress();
         if progress == Progress::Running {
             self.transition = Some(transition);
@@ -84,6 +97,7 @@ impl Controller {
         let is_whole = failed == 0 && transition.runner.aborted().is_none();
         let circle = if is_whole { transition.runner.circle() } else { Vec::new() };
         self.planning.note_circle(circle.into_iter().filter_map(describe).collect());
+        self.forget_probed(now, out);
         if let Some(reason) = transition.follow_up {
             self.want_plan(now, Urgency::Soon, reason);
         }
@@ -110,6 +124,7 @@ impl Controller {
         transition: u64,
         action: &GraphAction,
         early_results: &mut BTreeMap<OperationKey, bool>,
+        status: &mut Option<Status>,
         out: &mut Vec<Effect>,
     ) -> Began {
         match (action.kind, &action.task) {
@@ -121,11 +136,14 @@ impl Controller {
             (ActionKind::Cluster, Task::ClearFailCount) => self.clear_fail_count(now, action, out),
             (ActionKind::Cluster, Task::Shutdown) => match executing_node(action) {
                 // the scheduler takes a silent member for an empty one; that is nobody's word
-                Some(node) if self.members.answers(node) => {
-                    self.let_go(now, node, out);
+                Some(node) if !self.members.answers(node) => Began::Failed,
+                // a probe may find a resource that must be stopped or remembered
+                Some(node) if self.is_probing_node(node) => Began::NotYet,
+                Some(node) => {
+                    self.let_go(now, node, status, out);
                     Began::Done
                 }
-                Some(_) | None => Began::Failed,
+                None => Began::Failed,
             },
             (ActionKind::Cluster, Task::Fence) => self.begin_fencing(now, action, out),
             (ActionKind::Cluster, _) => Began::Failed,
@@ -164,6 +182,9 @@ impl Controller {
             return if *as_wanted { Began::Done } else { Began::Failed };
         }
         if !key.is_cancellation && self.is_busy(key.node, &key.resource) {
+            return Began::NotYet;
+        }
+        if key.is(&AgentAction::Promote) && self.may_be_left_promoted(&key.resource) {
             return Began::NotYet;
         }
         // what is sent now comes after whatever ended before

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use model::{BootId, Incarnation, NodeId, WallTime};
+use model::{AgentSpec, BootId, Incarnation, NodeId, ResourceId, WallTime};
 
 /// One entry of the log, as every member applies it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,6 +50,20 @@ pub struct NodeRecord {
     /// running without.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stays: bool,
+    /// For `Clean`: the resources that the node did not stop. For `Active`: those of them that are not probed yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_running: Vec<LeftRunning>,
+}
+
+/// A resource that was active on a node when the node left in order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeftRunning {
+    /// The resource, by the name that its history has.
+    pub resource: ResourceId,
+    /// Its agent, which the configuration may no longer name.
+    pub agent: AgentSpec,
+    /// The resource may be in the promoted role.
+    pub promoted: bool,
 }
 
 /// A watchdog that resets its host when that is without the others. It is on from the first start of a
@@ -69,7 +83,7 @@ pub struct Watchdog {
 pub enum RecordState {
     /// Start-class commands may have gone to it.
     Active,
-    /// It left in order, with nothing running.
+    /// It left in order. Nothing runs there except [`NodeRecord::left_running`].
     Clean,
     /// It is to be fenced; nothing it says counts any more.
     Condemned,
@@ -80,10 +94,11 @@ pub enum RecordState {
 impl NodeRecord {
     /// Makes a record that needs no proof.
     pub fn new(node: NodeId, boot: BootId, state: RecordState) -> Self {
-        Self { node, boot, state, proof: String::new(), watchdog: None, stays: false }
+        let (proof, left_running) = (String::new(), Vec::new());
+        Self { node, boot, state, proof, watchdog: None, stays: false, left_running }
     }
 
-    /// Tells whether resources may run there although the node is not with us.
+    /// Returns `true` if the node must be fenced when it is away, because any resource may run there.
     pub fn may_run(&self) -> bool {
         match self.state {
             RecordState::Active | RecordState::Condemned => true,

@@ -185,6 +185,9 @@ impl Controller {
         by: &str,
         out: &mut Vec<Effect>,
     ) {
+        if self.shows_left_running(node) {
+            return; // no probe can follow while the node is away
+        }
         self.emit(StatusChange::ForgetResource { node, resource: resource.clone() }, out);
         self.end_recurring(node, resource);
         if self.members.get(node).is_some() {

@@ -59,6 +59,11 @@ impl OperationKey {
         !self.is_cancellation && self.operation.action == *action
     }
 
+    /// Returns `true` for a monitor that runs once.
+    pub(super) fn is_probe(&self) -> bool {
+        self.runs_once() && self.is(&AgentAction::Monitor)
+    }
+
     /// Tells whether it runs once on its resource.
     pub(super) fn runs_once(&self) -> bool {
         self.operation.interval_ms == 0 && !self.is_cancellation

@@ -1,6 +1,7 @@
 //! Letting nodes leave in order: their resources are stopped, the log says so, and then they may go.
 
 use model::NodeId;
+use pengine::status::Status;
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
@@ -33,8 +34,14 @@ impl Controller {
         }
     }
 
-    /// A plan stopped everything on a node that wants to leave: writes that down, then lets it go.
-    pub(super) fn let_go(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+    /// Records that a plan has stopped all that it may stop on a leaving node, then lets the node go.
+    pub(super) fn let_go(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        status: &mut Option<Status>,
+        out: &mut Vec<Effect>,
+    ) {
         let Some(member) = self.view.members.get(&node) else { return };
         let boot = member.boot;
         if self.duty() == Duty::Coordinator {
@@ -42,7 +49,9 @@ impl Controller {
             self.may_leave(now, node, out);
             return;
         }
-        self.propose(now, NodeRecord::new(node, boot, RecordState::Clean), out);
+        let left_running = self.find_left_running(now, (node, boot), status);
+        let record = NodeRecord { left_running, ..NodeRecord::new(node, boot, RecordState::Clean) };
+        self.propose(now, record, out);
         self.release_leavers(now, out);
     }
 
@@ -74,6 +83,7 @@ impl Controller {
         let node = record.node;
         if !self.view.members.contains_key(&node) {
             self.certain_to_be_down(node, out);
+            self.show_left_running(node, out);
             self.want_plan(now, Urgency::Soon, format!("{} left", self.name(node)));
         }
     }

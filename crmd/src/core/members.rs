@@ -43,6 +43,10 @@ impl Controller {
             self.ask_to_join(now, &member, out);
         }
         self.rebuild_status(now, out);
+        let recorded: Vec<NodeId> = self.records.all().map(|record| record.node).collect();
+        for node in recorded {
+            self.show_left_running(node, out);
+        }
         self.forget_wishes_of_the_absent(out);
         let reason = match (duty, quorate) {
             (Duty::Dc, _) => "there is a new DC",
@@ -216,6 +220,9 @@ impl Controller {
         let presence = if orderly { Presence::Down } else { Presence::Lost };
         let name = member.name.clone();
         self.emit(StatusChange::Node { node, name, presence }, out);
+        if orderly {
+            self.show_left_running(node, out);
+        }
         let what = if orderly { "left" } else { "is lost" };
         // a recovery waits for nothing; who left in order has nothing to recover
         self.want_plan(now, Urgency::Now, format!("{} {what}", member.name));
@@ -449,7 +456,8 @@ impl Controller {
         let is_due = !is_recorded && !goes && !is_on_its_way && !self.awaits_admission(node);
         if self.duty() == Duty::Dc && is_due {
             let record = NodeRecord::new(node, boot, RecordState::Active);
-            self.propose(now, NodeRecord { watchdog, ..record }, out);
+            let left_running = self.unprobed(node, boot);
+            self.propose(now, NodeRecord { watchdog, left_running, ..record }, out);
         }
     }
 
@@ -549,7 +557,8 @@ impl Controller {
         }
         let fencing = self.config.options().fencing;
         let harmless = |node: &NodeId| {
-            !fencing || self.records.get(*node).is_none_or(|record| !record.may_run())
+            let is_empty = self.records.get(*node).is_none_or(|record| !record.may_run());
+            (!fencing || is_empty) && !self.shows_left_running(*node)
         };
         let removed: Vec<NodeId> = self
             .status()

@@ -22,6 +22,7 @@ mod in_flight;
 pub mod interface;
 pub mod journal;
 mod leaving;
+mod left_running;
 mod members;
 pub mod options;
 mod planning;

@@ -91,7 +91,7 @@ impl Controller {
     }
 
     /// Returns the configuration with the status section; both are shared, not copied.
-    fn planning_document(&self) -> Option<Arc<Element>> {
+    pub(super) fn planning_document(&self) -> Option<Arc<Element>> {
         let mut document = Element::clone(self.config.document()?);
         document.retain_children(|child| child.name() != "status");
         self.name_members(&mut document);

@@ -386,6 +386,7 @@ fn stop(context: &mut Context, words: &[String]) -> Cli {
             if !context.force() {
                 quorum_loss::refuse_for_this_node()?;
             }
+            crate::left_running::warn_before_stop(context, &[]);
             progress("Stopping Cluster (pacemaker)...");
             stop_here(Request::ClusterStop, limit).or_else(|failure| {
                 prefixed("Unable to stop the cluster on this host: ", failure)
@@ -397,6 +398,8 @@ fn stop(context: &mut Context, words: &[String]) -> Cli {
             if !all && !context.force() {
                 quorum_loss::refuse_for(context, &peers)?;
             }
+            let names: Vec<&str> = peers.iter().map(|peer| peer.name.as_str()).collect();
+            crate::left_running::warn_before_stop(context, &names);
             stop_on(&peers, all, limit)
         }
     }

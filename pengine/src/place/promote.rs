@@ -67,6 +67,13 @@ impl Placing {
         let ranked = self.rank_instances(clone);
         self.cluster[clone].children.clone_from(&ranked);
         let limit = self.cluster[clone].clone_info().map_or(0, |info| info.promoted_max);
+        // an instance that a stopped node left promoted cannot be demoted, so it counts first
+        let (left, ranked): (Vec<_>, Vec<_>) =
+            ranked.into_iter().partition(|instance| self.is_left_promoted(*instance));
+        let limit = limit.saturating_sub(left.len());
+        for instance in left {
+            self.promote(instance);
+        }
         let mut promoted_on: Vec<NodeIx> = Vec::new();
         for instance in ranked {
             let rank = self.rank_of(instance);
@@ -85,6 +92,14 @@ impl Placing {
                 None => self.leave_unpromoted(instance),
             }
         }
+    }
+
+    fn is_left_promoted(&self, instance: ResourceIx) -> bool {
+        self.cluster.family(instance).into_iter().any(|part| {
+            let part = &self.cluster[part];
+            part.role == Role::Promoted
+                && part.running_on.iter().any(|node| self.cluster[*node].left_running)
+        })
     }
 
     /// Finds out what speaks for an instance on the node that it was assigned to.

@@ -90,7 +90,8 @@ impl Unpacked {
             .at(&["configuration", "fencing-topology"])
             .is_some_and(|t| t.children().next().is_some());
         let Some(nodes) = document.at(&["configuration", "nodes"]) else { return };
-        for element in nodes.children_named("node") {
+        let removed = removed_nodes(&document, nodes);
+        for element in nodes.children_named("node").chain(&removed) {
             let (Some(id), name) = (element.id(), element.get("uname")) else { continue };
             let kind = element.get("type").unwrap_or("member");
             if !matches!(kind, "member" | "NULL" | "normal" | "remote") && kind != "ping" {
@@ -495,4 +496,18 @@ pub fn unfencing_provided(document: &Element) -> bool {
 /// What there can be in a clone.
 fn is_cloneable(child: &Element) -> bool {
     matches!(child.name(), "primitive" | "group")
+}
+
+/// Returns entries for absent nodes that were removed from the configuration while resources may run there.
+///
+/// Only our controller writes `boot-id`, and it keeps such a history until the node is known to run nothing.
+fn removed_nodes(document: &Element, nodes: &Element) -> Vec<Element> {
+    let entry = |state: &Element| {
+        let (id, name) = (state.id()?, state.get("uname")?);
+        let is_named = |node: &Element| node.id() == Some(id) || node.get("uname") == Some(name);
+        let may_run = state.get("boot-id").is_some() && state.get("in_ccm") == Some("0");
+        (may_run && !nodes.children().any(is_named))
+            .then(|| Element::new("node").with("id", id).with("uname", name))
+    };
+    document.child("status").into_iter().flat_map(Element::children).filter_map(entry).collect()
 }

@@ -165,6 +165,10 @@ fn conclude(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnF
         }
         at = cluster[one].parent;
     }
+    if cluster[node].left_running {
+        // the node is healthy and is not fenced, so the resource stays where it is
+        cluster[rsc].managed = false;
+    }
     if cluster[rsc].role > Role::Stopped
         && !cluster[node].online
         && !cluster[node].maintenance

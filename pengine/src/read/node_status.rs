@@ -53,6 +53,13 @@ pub(crate) fn unpack(unpacked: &mut Unpacked) {
     }
 }
 
+/// Returns `true` if the history of a `node_state` lists the resources that the node left running when it stopped.
+///
+/// The controller writes such a history itself, and gives it the executor id 0. Pacemaker writes no executor id.
+pub fn lists_left_running(state: &Element) -> bool {
+    state.get("hands-id").is_some_and(|id| id.bytes().all(|digit| digit == b'0'))
+}
+
 fn find(cluster: &Cluster, state: &Element) -> Option<NodeIx> {
     cluster.find_node(state.id(), state.get("uname"))
 }
@@ -96,6 +103,7 @@ fn node_state(unpacked: &mut Unpacked, state: &Element) {
     }
     cluster[node].unclean = false;
     cluster[node].unseen = false;
+    cluster[node].left_running = lists_left_running(state);
     cluster[node].feature_set = state.get("crm_feature_set").map(str::to_owned);
     transient(cluster, node, state);
     let flag = |name: &str, cluster: &Cluster| values::truth(cluster.attribute(node, name));
@@ -275,6 +283,7 @@ fn histories(unpacked: &mut Unpacked, status: &Element, all: bool) -> bool {
         } else if !cluster.properties.fencing
             && !cluster.properties.shutdown_lock
             && !cluster[node].online
+            && !cluster[node].left_running
         {
             continue;
         }

@@ -119,6 +119,11 @@ pub enum Still {
     NoFenceDevice,
     /// Maintenance of the cluster, a node, or the resource.
     Maintenance,
+    /// A node left it running when the cluster was stopped there.
+    LeftRunning {
+        /// The node.
+        node: String,
+    },
     /// `is-managed=false`.
     Unmanaged,
     /// A failure with `on-fail=block`, or one that cannot be mended.
@@ -475,6 +480,9 @@ impl<'a> Teller<'a> {
         let one = &cluster[rsc];
         let home = self.ordered.planned.home(rsc);
         let on_maintained_node = || one.running_on.iter().any(|node| cluster[*node].maintenance);
+        if let Some(node) = one.running_on.iter().find(|node| cluster[**node].left_running) {
+            return Still::LeftRunning { node: cluster[*node].name.clone() };
+        }
         if one.removed {
             return if one.parent.is_some() { Still::Surplus } else { Still::Removed };
         }

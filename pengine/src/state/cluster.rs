@@ -96,6 +96,8 @@ pub(crate) struct Node {
     pub(crate) expected_up: bool,
     pub(crate) dc: bool,
     pub(crate) maintenance: bool,
+    /// Its history lists the resources that it left running when it was stopped.
+    pub(crate) left_running: bool,
     pub(crate) discovery: bool,
     pub(crate) requires_reset: bool,
     pub(crate) was_fenced: bool,

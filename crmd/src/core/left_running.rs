@@ -1,0 +1,188 @@
+//! Resources that a node leaves running when it stops in order, for example in maintenance mode.
+//!
+//! The node's record lists them, so the list survives the loss of the DC and a restart of all nodes. While the node
+//! is away, the status section shows them in a history that no executor wrote, and the scheduler leaves them alone.
+//! An entry ends with a probe on that node, with a fencing or a confirmation, or with a new boot.
+
+use cib::Element;
+use model::{
+    AgentAction, AgentSpec, BootId, ExecStatus, ExecutorId, NodeId, OcfCode, OpRecord, ResourceId,
+    Safeguard,
+};
+use pengine::status::Status;
+
+use super::controller::Controller;
+use super::entry::{LeftRunning, NodeRecord, RecordState};
+use super::interface::{Effect, Now};
+use super::status::StatusChange;
+
+impl Controller {
+    /// Returns the resources that may be active on a member that leaves now.
+    ///
+    /// `status` caches the scheduler's reading of the histories, which serves all nodes that leave together.
+    pub(super) fn find_left_running(
+        &self,
+        now: Now,
+        (node, boot): (NodeId, BootId),
+        status: &mut Option<Status>,
+    ) -> Vec<LeftRunning> {
+        if !Safeguard::LeftRunning.is_enabled() {
+            return Vec::new();
+        }
+        let histories = self.section.state_of(node).and_then(|s| s.at(&["lrm", "lrm_resources"]));
+        let candidates = histories.into_iter().flat_map(Element::children).filter(|history| {
+            // a fence device is only monitored, nothing of it runs
+            history.get("class") != Some("stonith") && !is_plainly_stopped(history)
+        });
+        let mut found = self.unprobed(node, boot);
+        let node_id = node.to_string();
+        for history in candidates {
+            // only the scheduler knows which failures leave a resource active
+            let status = status.get_or_insert_with(|| self.read_status(now));
+            let running = status.nodes.iter().filter(|n| n.id == node_id).flat_map(|n| &n.running);
+            let id = history.id().unwrap_or_default();
+            if running.into_iter().any(|one| one == id || one.split(':').next() == Some(id)) {
+                found.push(from_history(history));
+            }
+        }
+        found.sort_by(|one, other| one.resource.cmp(&other.resource));
+        found
+    }
+
+    fn read_status(&self, now: Now) -> Status {
+        let read = |document: std::sync::Arc<Element>| {
+            pengine::status::read(&document, now.wall, &pengine::Options::default())
+        };
+        self.planning_document().map(read).unwrap_or_default()
+    }
+
+    /// Returns the resources that a node left running earlier in this boot, and that were not probed since.
+    pub(super) fn unprobed(&self, node: NodeId, boot: BootId) -> Vec<LeftRunning> {
+        let record = self.records.get(node).filter(|record| record.boot == boot);
+        let is_unprobed = |left: &&LeftRunning| {
+            self.shows_left_running(node) || self.resource_history(node, &left.resource).is_none()
+        };
+        record.into_iter().flat_map(|r| &r.left_running).filter(is_unprobed).cloned().collect()
+    }
+
+    /// Removes the resources that have been probed from the records of members.
+    pub(super) fn forget_probed(&mut self, now: Now, out: &mut Vec<Effect>) {
+        let pruned: Vec<NodeRecord> = self
+            .records
+            .all()
+            .filter(|record| !record.left_running.is_empty() && self.may_start(record.node))
+            .map(|record| NodeRecord {
+                left_running: self.unprobed(record.node, record.boot),
+                ..record.clone()
+            })
+            .collect();
+        for record in pruned {
+            self.propose(now, record, out);
+        }
+    }
+
+    /// Writes the resources that a stopped node left running into the status section.
+    pub(super) fn show_left_running(&mut self, node: NodeId, out: &mut Vec<Effect>) {
+        let Some(record) = self.records.get(node) else { return };
+        let has_rebooted = self.view.members.get(&node).is_some_and(|m| m.boot != record.boot);
+        if record.state != RecordState::Clean || record.left_running.is_empty() || has_rebooted {
+            return;
+        }
+        let records = record.left_running.iter().map(|left| self.as_probe(left)).collect();
+        let (boot, executor) = (record.boot, ExecutorId(0));
+        self.emit(StatusChange::History { node, boot, executor, records }, out);
+    }
+
+    /// Returns `true` if a node's history lists what it left running, and is not that of an executor.
+    pub(super) fn shows_left_running(&self, node: NodeId) -> bool {
+        self.section.state_of(node).is_some_and(pengine::lists_left_running)
+    }
+
+    fn as_probe(&self, left: &LeftRunning) -> OpRecord {
+        let rc = if left.promoted { OcfCode::RunningPromoted } else { OcfCode::Ok }.code();
+        OpRecord {
+            resource: left.resource.clone(),
+            agent: left.agent.clone(),
+            action: AgentAction::Monitor,
+            interval_ms: 0,
+            call_id: 1,
+            rc,
+            status: ExecStatus::Done,
+            exit_reason: String::new(),
+            transition_key: format!("0:0:{rc}:{}", self.identity.uuid),
+            last_rc_change: model::WallTime::default(),
+            exec_time_ms: 0,
+            queue_time_ms: 0,
+            op_digest: String::new(),
+            restart: None,
+            secure: None,
+            origin: "left_running".to_owned(),
+        }
+    }
+
+    /// Returns `true` while a probe is under way on a node.
+    pub(super) fn is_probing_node(&self, node: NodeId) -> bool {
+        self.in_flight.keys().any(|key| key.node == node && key.is_probe())
+    }
+
+    /// Returns `true` while a member is probed for a resource that it left promoted.
+    pub(super) fn may_be_left_promoted(&self, resource: &ResourceId) -> bool {
+        let base = |id: &ResourceId| id.as_str().split(':').next().map(str::to_owned);
+        self.records.all().any(|record| {
+            let mut promoted = record.left_running.iter().filter(|left| left.promoted);
+            promoted.any(|left| {
+                base(&left.resource) == base(resource)
+                    && self.in_flight.of(record.node, &left.resource).any(|(key, _)| key.is_probe())
+            })
+        })
+    }
+}
+
+/// Returns the operation and the exit code of each entry of a history, the newest first.
+fn newest_first(history: &Element) -> Vec<(AgentAction, Option<OcfCode>)> {
+    let number = |entry: &Element, name: &str| entry.get(name)?.parse::<i64>().ok();
+    let mut entries: Vec<&Element> = history.children().collect();
+    entries.sort_by_key(|entry| {
+        // a pending operation has no call id yet
+        let call = number(entry, "call-id").filter(|id| *id >= 0).unwrap_or(i64::MAX);
+        std::cmp::Reverse((call, number(entry, "last-rc-change")))
+    });
+    let read = |entry: &Element| {
+        let code = entry.get("rc-code").and_then(|rc| rc.parse().ok()).map(OcfCode::from_code);
+        (entry.get("operation").unwrap_or_default().into(), code)
+    };
+    entries.into_iter().map(read).collect()
+}
+
+fn is_plainly_stopped(history: &Element) -> bool {
+    matches!(
+        newest_first(history).first(),
+        None | Some(
+            (AgentAction::Stop, Some(OcfCode::Ok))
+                | (AgentAction::Monitor, Some(OcfCode::NotRunning))
+        )
+    )
+}
+
+/// Returns `true` unless the newest entry that shows a role shows another one than promoted.
+fn may_be_promoted(history: &Element) -> bool {
+    use AgentAction::{Demote, Monitor, Promote, Start, Stop};
+    use OcfCode::{DegradedPromoted, FailedPromoted, NotRunning, RunningPromoted};
+    let role = |entry: &(AgentAction, Option<OcfCode>)| match entry {
+        (Promote, _) | (_, Some(RunningPromoted | FailedPromoted | DegradedPromoted)) => Some(true),
+        (Start | Stop | Demote | Monitor, Some(OcfCode::Ok | NotRunning)) => Some(false),
+        (Demote, _) => Some(true),
+        _ => None,
+    };
+    newest_first(history).iter().find_map(role).unwrap_or(false)
+}
+
+fn from_history(history: &Element) -> LeftRunning {
+    let text = |name: &str| history.get(name).unwrap_or_default().to_owned();
+    let provider = history.get("provider").map(str::to_owned);
+    LeftRunning {
+        resource: history.id().unwrap_or_default().into(),
+        agent: AgentSpec { class: text("class"), provider, kind: text("type") },
+        promoted: may_be_promoted(history),
+    }
+}

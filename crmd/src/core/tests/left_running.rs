@@ -1,0 +1,147 @@
+//! Nodes that leave in order while resources stay active on them.
+
+use std::sync::Arc;
+
+use model::{BootId, NodeId, OpRecord};
+
+use crate::core::interface::{Cleanup, Event};
+use crate::core::testing::{World, cluster_event, graph, operation, planned, record, with_nodes};
+
+const WEB: &str = r#"<primitive id="web" class="ocf" provider="test" type="Dummy"/>"#;
+
+fn configure(world: &mut World, resources: &str, fencing: bool, maintenance: bool) {
+    let text = with_nodes(&format!(
+        r#"<cib><configuration><crm_config><cluster_property_set id="cib-bootstrap-options">
+        <nvpair id="o1" name="stonith-enabled" value="{fencing}"/>
+        <nvpair id="o2" name="maintenance-mode" value="{maintenance}"/>
+        <nvpair id="o3" name="have-watchdog" value="true"/></cluster_property_set></crm_config>
+        <nodes/><resources>{resources}</resources><constraints/></configuration></cib>"#
+    ));
+    world.tell(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+    world.pass(10);
+}
+
+fn leave(world: &mut World) {
+    world.graphs.push_back(graph(&cluster_event(1, "do_shutdown", 3)));
+    world.tell(Event::LeaveAsked { node: NodeId(3) });
+    world.see(&[1, 2], true);
+}
+
+/// Returns a cluster whose maintenance has ended after ser3 left with this history.
+fn after_maintenance(resources: &str, fencing: bool, history: OpRecord) -> World {
+    let mut world = World::new();
+    configure(&mut world, resources, fencing, true);
+    world.histories.insert(NodeId(3), vec![history]);
+    world.see(&[1, 2, 3], true);
+    world.lead(1);
+    world.pass(10);
+    leave(&mut world);
+    configure(&mut world, resources, fencing, false);
+    world
+}
+
+fn running(fencing: bool) -> World {
+    after_maintenance(WEB, fencing, record("web", "start", 0, 0, 1))
+}
+
+fn plans(world: &mut World, action: &str) -> bool {
+    world.tell(Event::Replan { reason: "test".to_owned() });
+    world.pass(30_000);
+    planned(world).iter().any(|planned| planned.starts_with(action))
+}
+
+#[test]
+fn a_resource_that_was_left_running_is_not_started_and_its_node_is_not_fenced() {
+    for fencing in [true, false] {
+        let mut world = running(fencing);
+        assert!(!plans(&mut world, "start web") && !plans(&mut world, "fence"));
+        world.tell(Event::Cleanup(Cleanup::default()));
+        assert!(!plans(&mut world, "start web"), "a refresh cannot probe a stopped node");
+    }
+}
+
+#[test]
+fn a_failed_stop_counts_as_running_and_a_good_one_does_not() {
+    for (rc, starts) in [(1, false), (0, true)] {
+        let mut world = after_maintenance(WEB, false, record("web", "stop", 0, rc, 1));
+        assert_eq!(plans(&mut world, "start web"), starts);
+    }
+}
+
+#[test]
+fn a_dc_that_has_only_the_log_knows_what_was_left_running() {
+    let mut world = World::new();
+    world.records = running(true).records;
+    configure(&mut world, WEB, true, false);
+    world.tell(Event::NodeRecords(world.records.clone()));
+    world.see(&[1, 2], true);
+    world.lead(2);
+    assert!(!plans(&mut world, "start web"));
+    world.tell(Event::Fenced { node: NodeId(3), boot: None, proof: "an operator".to_owned() });
+    assert!(plans(&mut world, "start web"));
+}
+
+#[test]
+fn only_a_probe_or_a_new_boot_ends_the_entry() {
+    let left = |world: &World| world.records[&NodeId(3)].left_running.len();
+    let back = |world: &mut World| {
+        world.histories.insert(NodeId(3), Vec::new());
+        world.see(&[1, 2, 3], true);
+        world.pass(10);
+    };
+    let mut world = running(true);
+    back(&mut world);
+    leave(&mut world);
+    assert!(!plans(&mut world, "start web"), "it left again before a probe");
+    world.graphs.push_back(graph(&operation(1, "monitor", 3, 0, &[])));
+    back(&mut world);
+    assert_eq!(left(&world), 1);
+    let probe = world.one();
+    world.ends(&probe, 7);
+    assert_eq!(left(&world), 0);
+
+    let mut world = running(true);
+    world.boots.insert(NodeId(3), BootId(33));
+    back(&mut world);
+    assert_eq!(left(&world), 0);
+}
+
+#[test]
+fn a_node_leaves_only_after_its_probes() {
+    let mut world = World::formed();
+    let actions = cluster_event(1, "do_shutdown", 3) + &operation(2, "monitor", 3, 0, &[]);
+    world.graphs.push_back(graph(&actions));
+    world.tell(Event::LeaveAsked { node: NodeId(3) });
+    assert!(world.records[&NodeId(3)].may_run());
+    let probe = world.one();
+    world.ends(&probe, 7);
+    assert!(!world.records[&NodeId(3)].may_run());
+}
+
+#[test]
+fn no_instance_is_promoted_while_one_was_left_promoted() {
+    let clone = format!(
+        r#"<clone id="all"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>
+        </meta_attributes>{WEB}</clone>"#
+    );
+    for (action, promotes) in [("promote", false), ("start", true)] {
+        let mut world = after_maintenance(&clone, true, record("web", action, 0, 0, 1));
+        let (name, value) = ("master-web".to_owned(), Some("100".to_owned()));
+        let score = crate::core::attributes::Changed { node: NodeId(1), set: None, name, value };
+        world.tell(Event::Attribute(score));
+        world.report(1, record("web", "start", 0, 0, 1));
+        assert!(plans(&mut world, "start web"), "the other instances start");
+        assert_eq!(plans(&mut world, "promote"), promotes);
+    }
+}
+
+#[test]
+fn a_removed_node_still_holds_what_it_left_running() {
+    let mut world = running(true);
+    let mut config = cib::Element::clone(world.controller.config.document().unwrap());
+    let nodes = config.at_mut(&["configuration", "nodes"]).unwrap();
+    nodes.retain_children(|node| node.id() != Some("3"));
+    world.tell(Event::Nodelist([(NodeId(1), "ser1".into()), (NodeId(2), "ser2".into())].into()));
+    world.tell(Event::Config(Arc::new(config)));
+    assert!(!plans(&mut world, "start web"));
+}
