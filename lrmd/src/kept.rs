@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use exec::files::{self, Keeping};
 use exec::{Finished, Program};
-use model::{Operation, ResourceId};
+use model::{Authority, Operation, ResourceId};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::core::Started;
@@ -185,6 +185,16 @@ pub(crate) fn remembered(paths: &Paths) -> Vec<(ResourceId, Started)> {
     }
     all.sort_by(|a: &(ResourceId, Started), b| a.0.cmp(&b.0));
     all
+}
+
+/// Stores the highest authority for the next executor.
+pub(crate) fn store_authority(paths: &Paths, authority: Authority) -> io::Result<()> {
+    write_json(&paths.authority(), &authority)
+}
+
+/// Returns the authority that an earlier executor has stored.
+pub(crate) fn stored_authority(paths: &Paths) -> io::Result<Option<Authority>> {
+    read_json(&paths.authority())
 }
 
 /// Ids come from the document, files from us: anything unusual in an id is spelled in hex.

@@ -22,7 +22,7 @@ pub mod wire;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-pub use paths::Paths;
+pub use paths::{AUTHORITY_FILE, Paths};
 pub use shell::{Config, LrmdError, serve};
 
 /// `systole lrmd [--run DIRECTORY] [--processes N]`: runs the executor until told to end.

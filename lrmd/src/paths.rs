@@ -24,6 +24,9 @@ pub struct Paths {
     pub tools: PathBuf,
 }
 
+/// The name of the file with the highest authority, beside the executor's socket.
+pub const AUTHORITY_FILE: &str = "authority.json";
+
 /// Where tools are when nothing else is known.
 const TOOLS: &str = "/usr/sbin";
 
@@ -71,6 +74,11 @@ impl Paths {
     /// Returns the boot id's file.
     pub fn boot_id(&self) -> PathBuf {
         self.run.join("boot-id")
+    }
+
+    /// Returns the file with the highest authority that an executor has seen in this boot.
+    pub fn authority(&self) -> PathBuf {
+        self.run.join(AUTHORITY_FILE)
     }
 
     /// Returns the directory with a directory for each operation under a runner.

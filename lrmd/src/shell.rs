@@ -242,6 +242,12 @@ impl Shell {
             Input::Came { daemon, reports } => {
                 tracing::info!(daemon, "a node daemon has come");
                 self.daemon = Some((daemon, reports));
+                // read only now, because a node daemon with an empty log removes the file before it connects
+                match kept::stored_authority(&self.paths) {
+                    Ok(Some(authority)) => self.event(Event::StoredAuthority(authority)),
+                    Ok(None) => {}
+                    Err(error) => tracing::warn!(%error, "cannot read the stored authority"),
+                }
                 self.event(Event::Connected);
             }
             Input::Said { daemon, command } if self.is_current(daemon) => {
@@ -298,6 +304,11 @@ impl Shell {
                 Effect::Remember { resource, started } => {
                     if let Err(error) = kept::remember(&self.paths, &resource, started.as_ref()) {
                         tracing::warn!(%resource, %error, "its parameters are not remembered");
+                    }
+                }
+                Effect::StoreAuthority(authority) => {
+                    if let Err(error) = kept::store_authority(&self.paths, authority) {
+                        tracing::warn!(%error, "cannot store the authority of the DC");
                     }
                 }
                 Effect::Log { level, resource, text } => log(level, resource.as_ref(), &text),

@@ -29,6 +29,11 @@ impl Gate {
         self.quorate = quorate;
     }
 
+    /// Takes over the highest authority that an earlier executor has seen.
+    pub(crate) fn restore(&mut self, authority: Authority) {
+        self.highest = self.highest.max(authority);
+    }
+
     /// Forgets the highest authority: it came from a log that is void.
     pub(crate) fn begin_anew(&mut self) {
         self.highest = Authority::default();

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use model::{
-    AgentSpec, BootId, ExecStatus, ExecutorCommand, ExecutorId, ExecutorReport, OcfCode, Operation,
-    ResourceId,
+    AgentSpec, Authority, BootId, ExecStatus, ExecutorCommand, ExecutorId, ExecutorReport, OcfCode,
+    Operation, ResourceId,
 };
 
 use super::digests::AgentTraits;
@@ -94,6 +94,8 @@ pub enum Event {
         /// With what it was started.
         started: Started,
     },
+    /// The last [`Effect::StoreAuthority`] of an earlier executor in this boot. Told before the first command.
+    StoredAuthority(Authority),
     /// How busy this node is.
     Load {
         /// Processes that run or want to, in percent of the cores.
@@ -142,6 +144,8 @@ pub enum Effect {
         /// With what it was started.
         started: Option<Started>,
     },
+    /// Keep this authority for the next executor in this boot. It changes once per term, not with each command.
+    StoreAuthority(Authority),
     /// Write a line to the log.
     Log {
         /// How loud.

@@ -23,7 +23,7 @@ use std::sync::Arc;
 
 use model::{
     AgentSpec, Authority, ExecStatus, ExecutorCommand, ExecutorReport, Monotonic, OcfCode,
-    OpRecord, Operation, OperationName, ResourceId, WallTime,
+    OpRecord, Operation, OperationName, ResourceId, Safeguard, WallTime,
 };
 
 pub use digests::{AgentTraits, ParameterTraits, Reload};
@@ -126,7 +126,20 @@ impl Executor {
                 self.gate.set_quorate(false);
                 self.without_daemon.disconnected(now.at);
             }
-            Event::Command(command) => self.command(now, command, out),
+            Event::Command(command) => {
+                let (before, position) = (self.gate.highest(), out.len());
+                self.command(now, command, out);
+                let highest = self.gate.highest();
+                if (highest.generation, highest.term) != (before.generation, before.term) {
+                    // the new DC must not get a response before the old one is locked out for good
+                    out.insert(position, Effect::StoreAuthority(highest));
+                }
+            }
+            Event::StoredAuthority(authority) => {
+                if Safeguard::StoredAuthority.is_enabled() {
+                    self.gate.restore(authority);
+                }
+            }
             Event::Exited { token, outcome } => self.exited(now, token, outcome, out),
             Event::Described { agent, traits } => {
                 self.traits.insert(agent, traits);

@@ -778,3 +778,18 @@ fn traits_decide_over_restart_and_secrets() {
     let monitor = Operation { interval_ms: 10_000, ..operation };
     assert_eq!(digests::digests(&monitor, Some(&traits)).restart, None);
 }
+
+#[test]
+fn a_restarted_executor_refuses_a_former_dc() {
+    let term = |term| Authority { generation: Generation(1), term: Term(term), sequence: 0 };
+    let mut first = World::new();
+    first.out.clear();
+    first.command(ExecutorCommand::Join { authority: term(5) });
+    assert_eq!(first.out.first(), Some(&Effect::StoreAuthority(term(5))));
+    let mut second = World::new();
+    second.event(Event::StoredAuthority(term(5)));
+    second.command(ExecutorCommand::Join { authority: term(4) });
+    assert!(matches!(second.out.last(), Some(Effect::Report(ExecutorReport::Refused { .. }))));
+    second.command(ExecutorCommand::GiveWay { keeps_authority: false });
+    assert!(second.out.contains(&Effect::StoreAuthority(Authority::default())));
+}

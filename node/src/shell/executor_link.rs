@@ -28,6 +28,16 @@ pub(crate) enum ExecutorInput {
     Said(ExecutorReport),
 }
 
+/// Removes the authority that executors have stored. A new log counts its terms from the beginning.
+pub(crate) fn forget_authority(socket: &std::path::Path) {
+    let file = socket.with_file_name(lrmd::AUTHORITY_FILE);
+    if let Err(error) = std::fs::remove_file(&file)
+        && error.kind() != std::io::ErrorKind::NotFound
+    {
+        tracing::warn!(%error, "cannot remove {}; the executor may refuse the DC", file.display());
+    }
+}
+
 /// Keeps the link up for as long as the loop lives, from the moment when there may be one.
 pub(crate) fn link(
     socket: PathBuf,

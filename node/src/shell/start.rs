@@ -223,6 +223,9 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let birth = Birth::read(paths.birth_mark(), has_log).map_err(fatal)?;
     // a node may start again before its cluster has had a DC
     let is_written = recovered.state.as_ref().is_some_and(|log| !log.is_unwritten());
+    if !is_written {
+        executor_link::forget_authority(&paths.lrmd_socket());
+    }
     // before anything of the log is written there
     let found = found::look(&paths.cib_dir(), is_written || birth.configuration.is_some());
     let (began, token_ms) = (Instant::now(), heartbeats.token_ms());

@@ -206,6 +206,7 @@ impl World {
                         None => host.started.remove(&resource),
                     };
                 }
+                Effect::StoreAuthority(_) => {}
                 Effect::Log { text, .. } => self.note(|| format!("n{node} executor: {text}")),
             }
         }
