@@ -422,12 +422,10 @@ impl Controller {
         }
     }
 
-    /// Asks nodes what became of operations that should have ended long ago.
+    /// Handles the operations that should have ended long ago.
     pub(super) fn check_operations(&mut self, now: Now, out: &mut Vec<Effect>) {
-        // the answer says what became of it: it still runs, has ended, or never arrived; and
-        // without an answer the node is planned for as silent
         for key in self.in_flight.take_late(now.monotonic, CLUSTER_DELAY_MS) {
-            self.reconnected(now, key.node, out);
+            self.operation_overdue(now, &key, out);
         }
     }
 

@@ -20,6 +20,7 @@ use super::state::{
     Reunion, SHUTDOWN, StatusSection, Transition, Urgency,
 };
 use super::status::{StatusChange, StatusUpdate};
+use super::unresponsive::Treatment;
 use super::waiting::{self, Waiting};
 
 /// See the module.
@@ -93,6 +94,7 @@ impl Controller {
             Event::Executor { node, report } => self.executor_spoke(now, node, report, out),
             Event::Reconnected { node } => self.reconnected(now, node, out),
             Event::ServedAlone { node } => self.served_alone(node),
+            Event::Unresponsive { node, fault } => self.unresponsive(now, node, fault, out),
             Event::Attribute(changed) => self.attribute_changed(now, changed, out),
             Event::Planned { plan, graph, severity } => {
                 self.planned(now, plan, &graph, severity, out);
@@ -203,7 +205,12 @@ impl Controller {
         }
         for (node, member) in self.members.all() {
             if member.is_silent() {
-                list.push(Waiting::Silent { node: self.name(node) });
+                let name = self.name(node);
+                list.push(match (self.treatment(node, member), member.fault()) {
+                    (Treatment::Ignore, _) => Waiting::NotJoined { node: name },
+                    (_, Some(fault)) => Waiting::Unresponsive { node: name, fault },
+                    (_, None) => Waiting::Silent { node: name },
+                });
             } else if self.is_quarantined(node) {
                 list.push(Waiting::Quarantine { node: self.name(node) });
             } else if self.duty() == Duty::Dc

@@ -29,6 +29,13 @@ impl Controller {
         status::history_of(self.section.state_of(node)?, resource.as_str())
     }
 
+    /// Returns a call id that puts a result of the controller's own after a resource's history on a node.
+    pub(super) fn next_call_id(&self, node: NodeId, resource: &ResourceId) -> i64 {
+        let entries = self.resource_history(node, resource).into_iter().flat_map(Element::children);
+        let calls = entries.filter_map(|entry| entry.get("call-id")?.parse::<i64>().ok());
+        calls.fold(0, i64::max) + 1
+    }
+
     pub(super) fn last_failure(&self, node: NodeId, resource: &ResourceId) -> Option<&Element> {
         last_failure_in(self.resource_history(node, resource)?)
     }
@@ -269,7 +276,6 @@ impl Controller {
         }
         let Some(history) = self.resource_history(node, resource) else { return };
         let text = |name: &str| history.get(name).unwrap_or_default().to_owned();
-        let calls = history.children().filter_map(|op| op.get("call-id")?.parse::<i64>().ok());
         // with another digest than its start it would be taken for redefined
         let op_digest = history.children().find_map(|entry| entry.get("op-digest"));
         let op_digest = op_digest.unwrap_or_default().to_owned();
@@ -282,7 +288,7 @@ impl Controller {
             },
             action: AgentAction::ReportedFailure,
             interval_ms: 0,
-            call_id: calls.max().unwrap_or(0) + 1,
+            call_id: self.next_call_id(node, resource),
             rc: OcfCode::UnknownError.code(),
             status: ExecStatus::Done,
             exit_reason: "Simulated failure".to_owned(),

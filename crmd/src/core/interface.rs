@@ -55,6 +55,16 @@ pub enum Duty {
     Dc,
 }
 
+/// The reason why a member that sends heartbeats has missed its deadline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Fault {
+    /// Its executor does not respond, and a restart has not helped.
+    Executor,
+    /// Messages do not pass between it and this node.
+    Connection,
+}
+
 /// What happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
@@ -102,6 +112,13 @@ pub enum Event {
     Reconnected {
         /// To whom.
         node: NodeId,
+    },
+    /// A member has missed its deadline. Repeated for as long as that lasts.
+    Unresponsive {
+        /// The member.
+        node: NodeId,
+        /// The reason.
+        fault: Fault,
     },
     /// A transient attribute differs now (also told while following).
     Attribute(Changed),

@@ -304,16 +304,21 @@ impl Controller {
             self.reconnected(now, node, out);
         }
         for node in self.members.late(now.monotonic) {
-            let Some(member) = self.members.get_mut(node) else { continue };
-            let presence = Presence::Pending(member.since());
-            if member.give_up(now.monotonic) {
-                let name = self.name(node);
-                self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
-                Self::journal(now, What::Silent { node: name.clone() }, out);
-                self.want_plan(now, Urgency::Now, format!("{name} does not answer"));
-            }
-            self.command(node, out, |authority| ExecutorCommand::Join { authority });
+            self.give_up_on(now, node, out);
         }
+    }
+
+    /// Marks a member as silent, and asks it to join again.
+    pub(super) fn give_up_on(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let Some(member) = self.members.get_mut(node) else { return };
+        let presence = Presence::Pending(member.since());
+        if member.give_up(now.monotonic) {
+            let name = self.name(node);
+            self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
+            Self::journal(now, What::Silent { node: name.clone() }, out);
+            self.want_plan(now, Urgency::Now, format!("{name} does not answer"));
+        }
+        self.command(node, out, |authority| ExecutorCommand::Join { authority });
     }
 
     pub(super) fn members_deadline(&self) -> Option<Monotonic> {

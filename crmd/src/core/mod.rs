@@ -38,6 +38,7 @@ pub mod task;
 pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
+mod unresponsive;
 pub mod waiting;
 
 pub use controller::Controller;

@@ -10,6 +10,7 @@ use super::entry::RecordState;
 use super::history::find_mut;
 use super::state::{QuarantineStage, SHUTDOWN};
 use super::status::{self, Presence, StatusChange};
+use super::unresponsive::Treatment;
 
 impl Controller {
     /// Returns the status section for the scheduler.
@@ -19,6 +20,7 @@ impl Controller {
     /// left where they may be, nothing new goes there, and what nobody knows of is started only when
     /// that member, too, was asked for it. A node in maintenance may leave with
     /// all that it runs, so the scheduler hears of a wish to leave only when the member answers.
+    /// After a deadline the member gets another [`Treatment`].
     ///
     /// A node that was away (cut off, or a virtual machine that stood still) stops what it ran, and
     /// may be back before that is done. What is served elsewhere by then must not be stopped there as
@@ -32,10 +34,15 @@ impl Controller {
     pub(super) fn status_for_planning(&self) -> Arc<Element> {
         let mut section = Arc::clone(self.status());
         for (node, member) in self.members.all().filter(|(_, member)| member.is_silent()) {
-            let (name, presence) = (self.name(node), Presence::Member(member.since()));
+            let (presence, flag) = match self.treatment(node, member) {
+                Treatment::Wait => (Presence::Member(member.since()), Some("maintenance")),
+                Treatment::Fence => (Presence::Member(member.since()), Some("terminate")),
+                Treatment::Ignore => (Presence::Down, None),
+            };
             let section = Arc::make_mut(&mut section);
-            status::apply(section, &StatusChange::Node { node, name, presence });
-            for (name, value) in [("maintenance", Some("true".to_owned())), (SHUTDOWN, None)] {
+            status::apply(section, &StatusChange::Node { node, name: self.name(node), presence });
+            let flag = flag.map(|name| (name, Some("true".to_owned())));
+            for (name, value) in flag.into_iter().chain([(SHUTDOWN, None)]) {
                 let (set, name) = (None, name.to_owned());
                 status::apply(section, &StatusChange::Attribute { node, set, name, value });
             }

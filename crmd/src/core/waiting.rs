@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use model::{NodeName, ResourceId, WallTime};
 
+use super::interface::Fault;
 use super::state::PendingOperation;
 
 /// An operation under way for this long is mentioned in status, in milliseconds.
@@ -25,6 +26,18 @@ pub enum Waiting {
     /// A member does not answer; it is planned as if its resources were active.
     Silent {
         /// Who.
+        node: NodeName,
+    },
+    /// A member has missed its deadline. It is fenced if fencing is enabled.
+    Unresponsive {
+        /// The member.
+        node: NodeName,
+        /// The reason.
+        fault: Fault,
+    },
+    /// A member on which nothing was started does not respond, and counts as stopped.
+    NotJoined {
+        /// The member.
         node: NodeName,
     },
     /// This partition has no quorum.
@@ -124,6 +137,20 @@ impl fmt::Display for Waiting {
             Self::Silent { node } => write!(
                 f,
                 "{node} is a member but its executor does not answer; its resources are taken to be active there"
+            ),
+            Self::Unresponsive { node, fault } => {
+                let cause = match fault {
+                    Fault::Executor => "its executor (lrmd) does not respond",
+                    Fault::Connection => "its heartbeats arrive, but its messages do not",
+                };
+                write!(
+                    f,
+                    "the state of the resources on {node} is unknown: {cause}; they start elsewhere when {node} is fenced, or switched off"
+                )
+            }
+            Self::NotJoined { node } => write!(
+                f,
+                "{node} sends heartbeats but has not joined, and gets no resources; check its executor (lrmd), its firewall and its MTU"
             ),
             Self::NoQuorum { policy } => match policy.as_str() {
                 "ignore" => f.write_str("no quorum, which no-quorum-policy=ignore overrides: UNSAFE"),

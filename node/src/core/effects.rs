@@ -12,7 +12,7 @@ use super::alerts::Happened;
 use super::interface::Output;
 use super::message::{Asker, Outcome, PeerMessage, ReunionMessage};
 use super::node_core::NodeCore;
-use super::state::{Pending, Policy};
+use super::state::{Pending, Policy, Withdrawal};
 use super::store::{self, Applied, Store, StoreError};
 use super::work::{Task, Waiting};
 
@@ -409,7 +409,7 @@ impl NodeCore {
         let (duty, mandate) =
             if self.leadership.acting && self.leadership.is_leader && self.view.quorate && knows {
                 (Duty::Dc, Some(log))
-            } else if (self.is_survivor() && may_judge)
+            } else if (self.is_survivor() && may_judge && self.withdrawal == Withdrawal::None)
                 || (!self.view.quorate && self.view.lowest() == Some(self.settings.me))
             {
                 (Duty::Coordinator, None)

@@ -10,7 +10,7 @@ use model::{ExecutorCommand, ExecutorPolicy, ExecutorReport, NodeId, View};
 
 use super::alerts::Happened;
 use super::interface::Output;
-use super::message::{PeerMessage, ReunionMessage};
+use super::message::{PING_ID, PeerMessage, ReunionMessage};
 use super::node_core::NodeCore;
 use super::state::Pending;
 use super::work::Waiting;
@@ -63,6 +63,7 @@ impl NodeCore {
         let lost: Vec<NodeId> =
             self.others().into_iter().filter(|node| !view.members.contains_key(node)).collect();
         let known = std::mem::replace(&mut self.view, view.clone());
+        self.pings.set_members(&view, self.settings.me);
         for happened in super::alerts::changes(&known.members, &view.members) {
             self.alert(now, &happened, out);
         }
@@ -138,6 +139,10 @@ impl NodeCore {
             PeerMessage::Raft(bytes) => self.tell_consensus(now, raft::Event::Step { from, bytes }),
             PeerMessage::Command(command) => self.take_command(from, command, out),
             PeerMessage::Report(report) => {
+                if matches!(report, ExecutorReport::History { .. }) {
+                    // the response to a join shows that both directions work
+                    self.pings.peer_responded(from);
+                }
                 self.tell_controller(now, controller::Event::Executor { node: from, report });
             }
             PeerMessage::ExecutorUp => {
@@ -154,6 +159,10 @@ impl NodeCore {
             }
             PeerMessage::Attributes(changes) => {
                 self.tell_attributes(now, attributes::Event::Received(changes));
+            }
+            PeerMessage::Ask { id: PING_ID, .. } => self.respond_to_ping(from, out),
+            PeerMessage::Answer { id: PING_ID, outcome } => {
+                self.take_ping_response(now, from, &outcome)
             }
             PeerMessage::Ask { id, what } => {
                 self.take_question(now, from, id, what, out);
@@ -234,6 +243,7 @@ impl NodeCore {
 
     pub(super) fn peer_is_up(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.links.insert(node);
+        self.send(node, PeerMessage::ping(), out);
         self.tell_fencer(now, stonithd::core::Event::Connected { node });
         self.repeat_answers(node, out);
         match self.duty() {
@@ -269,6 +279,7 @@ impl NodeCore {
 
     pub(super) fn executor_are_up(&mut self, now: Now, out: &mut Vec<Output>) {
         self.executor.restarted();
+        self.pings.executor_responded();
         out.push(Output::Executor(self.executor_policy()));
         out.push(Output::Executor(self.executor_quorum()));
         out.extend(self.executor.gives_way().map(Output::Executor));
@@ -300,6 +311,7 @@ impl NodeCore {
     }
 
     pub(super) fn take_report(&mut self, now: Now, report: ExecutorReport, out: &mut Vec<Output>) {
+        self.pings.executor_responded();
         if let ExecutorReport::History { authority, .. } = &report {
             self.executor.joined(*authority);
         }

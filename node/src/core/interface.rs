@@ -120,6 +120,10 @@ pub enum Input {
     ExecutorUp,
     /// The executor of this node reported something.
     Executor(ExecutorReport),
+    /// The executor responded to [`Output::PingExecutor`].
+    ExecutorResponded,
+    /// The result of [`Output::TestOwnPort`].
+    OwnPortTested { is_open: bool },
     /// A tool on this host wants something.
     Tool { id: ToolId, request: ToolRequest },
     /// A tool is gone; nobody waits for the outcome.
@@ -170,6 +174,14 @@ pub enum Output {
     Born,
     /// Tell this node's executor.
     Executor(ExecutorCommand),
+    /// Check that the executor's loop runs; answered by `ExecutorResponded`, or not at all.
+    PingExecutor,
+    /// Kill the executor, so that its supervisor starts another one.
+    RestartExecutor,
+    /// Connect to the TCP port on which this node listens for peers; answered by `OwnPortTested`.
+    TestOwnPort,
+    /// Stop the heartbeats as if this daemon were stuck (`true`), or resume them.
+    SuspendHeartbeats(bool),
     /// A tool's outcome.
     Reply { id: ToolId, outcome: Outcome },
     /// Ask the scheduler.

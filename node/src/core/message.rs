@@ -57,6 +57,24 @@ pub enum PeerMessage {
     Decisions(Vec<Decision>),
 }
 
+/// The request number of all pings.
+pub const PING_ID: u64 = u64::MAX;
+
+impl PeerMessage {
+    /// Returns a ping: a request that changes nothing, and that nodes of all versions answer.
+    pub fn ping() -> Self {
+        Self::Ask { id: PING_ID, what: Ask::Act(Action::WaitIdle { timeout_ms: 0 }) }
+    }
+
+    /// Returns `true` for the messages that an idle cluster exchanges: those of the log, and pings.
+    pub fn is_routine(&self) -> bool {
+        matches!(
+            self,
+            Self::Raft(_) | Self::Ask { id: PING_ID, .. } | Self::Answer { id: PING_ID, .. }
+        )
+    }
+}
+
 /// Who asks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Caller {

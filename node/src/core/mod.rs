@@ -4,7 +4,8 @@
 //! them what comes from outside, [`effects`] what one of them says to the others. Each other file has
 //! one duty: questions of tools and nodes ([`asking`]), the use of the store ([`store_use`], with what
 //! [`work`] does there), leaving ([`leave`]), the journal ([`events`]), decisions without quorum
-//! ([`without_quorum`]), a late DC ([`doubt`]), a log that has ended ([`leader_check`]), [`fencing`] and
+//! ([`without_quorum`]), a late DC ([`doubt`]), a log that has ended ([`leader_check`]), pings ([`liveness`]),
+//! [`fencing`] and
 //! [`votes`]. What they keep is in [`state`].
 
 #![warn(clippy::wildcard_enum_match_arm)]
@@ -24,6 +25,7 @@ mod interface;
 pub mod journal;
 mod leader_check;
 mod leave;
+mod liveness;
 pub mod message;
 mod names;
 pub mod node_core;

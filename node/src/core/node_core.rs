@@ -24,8 +24,8 @@ use super::journal::Journal;
 use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::state::{
-    Admitted, GoingAlone, Leaving, Listening, Mandate, OwnExecutor, Policy, Postponed, Questions,
-    Requests, StoppedLog, ToldFencings, Unwritten,
+    Admitted, GoingAlone, Leaving, Listening, Mandate, OwnExecutor, Pings, Policy, Postponed,
+    Questions, Requests, StoppedLog, ToldFencings, Unwritten, Withdrawal,
 };
 use super::store::Store;
 use super::work::Jobs;
@@ -47,6 +47,8 @@ pub struct NodeCore {
     pub(super) told_fencings: ToldFencings,
     pub(super) journal: Journal,
     pub(super) executor: OwnExecutor,
+    pub(super) pings: Pings,
+    pub(super) withdrawal: Withdrawal,
     pub(super) view: View,
     /// Peers our link to which is up.
     pub(super) links: BTreeSet<NodeId>,
@@ -125,6 +127,8 @@ impl NodeCore {
             told_fencings: ToldFencings::default(),
             journal: Journal::default(),
             executor: OwnExecutor::default(),
+            pings: Pings::default(),
+            withdrawal: Withdrawal::default(),
             view: View::default(),
             links: BTreeSet::new(),
             leadership: Leadership::default(),
@@ -198,6 +202,8 @@ impl NodeCore {
             Input::PeerDown(node) => self.peer_is_down(now, node),
             Input::ExecutorUp => self.executor_are_up(now, out),
             Input::Executor(report) => self.take_report(now, report, out),
+            Input::ExecutorResponded => self.pings.executor_responded(),
+            Input::OwnPortTested { is_open } => self.own_port_tested(now.monotonic, is_open, out),
             Input::Tool { id, request } => self.take_tool(now, id, request, out),
             Input::ToolGone(id) => self.questions.forget_tool(id),
             Input::SnapshotSent { to, delivered } => {
@@ -236,6 +242,7 @@ impl NodeCore {
                 self.tell_fencer(now, stonithd::core::Event::Tick);
                 self.go_alone_when_due(now);
                 self.check_leader(now, out);
+                self.check_liveness(now, out);
                 self.write_decisions(now, out);
             }
         }

@@ -42,6 +42,11 @@ pub(super) struct Host {
     /// The configuration it has from before there was a log.
     found: Option<Version>,
     pub(super) executor: Executor,
+    /// Its executor takes no commands and responds to no ping.
+    pub(super) executor_hangs: bool,
+    pub(super) executor_kills: usize,
+    pub(super) port_is_closed: bool,
+    pub(super) heartbeats_suspended: bool,
     /// Its heartbeats were told that there is nobody to wait for.
     pub(super) waits_for_nobody: bool,
     /// It was let go.
@@ -135,6 +140,10 @@ impl Cluster {
             disk: None,
             found: None,
             executor: Executor::new(u128::from(id.0)),
+            executor_hangs: false,
+            executor_kills: 0,
+            port_is_closed: false,
+            heartbeats_suspended: false,
             waits_for_nobody: false,
             left: false,
             left_in_order: false,
@@ -495,6 +504,13 @@ impl Cluster {
                     own.push(Input::Persisted { seq, took_ms: 1 });
                 }
                 Output::Work(job) => self.jobs.push((now.monotonic.0 + self.job_ms, id, life, job)),
+                Output::Executor(_) | Output::PingExecutor if self.hosts[&id].executor_hangs => {}
+                Output::PingExecutor => own.push(Input::ExecutorResponded),
+                Output::RestartExecutor => self.host(id).executor_kills += 1,
+                Output::TestOwnPort => {
+                    own.push(Input::OwnPortTested { is_open: !self.hosts[&id].port_is_closed });
+                }
+                Output::SuspendHeartbeats(suspend) => self.host(id).heartbeats_suspended = suspend,
                 Output::Executor(command) => {
                     let boot = self.host(id).boot;
                     let reports = self.host(id).executor.command(now.wall, boot, command);

@@ -14,6 +14,7 @@ mod found;
 mod guests;
 mod heartbeats;
 mod info;
+mod liveness_checks;
 mod peers;
 mod permit;
 mod reload;

@@ -27,6 +27,7 @@ use super::executor_link::ExecutorInput;
 use super::fence_agents::FenceAgents;
 use super::heartbeats::{GroupInput, Heartbeats};
 use super::info;
+use super::liveness_checks::LivenessChecks;
 use super::peers::{PeerInput, Peers};
 use super::reload::{Asked, Reread, Rereads};
 use super::scheduler::{Answer, Scheduler};
@@ -67,6 +68,9 @@ pub(super) struct Daemon {
     pub(super) executor_inputs: mpsc::Receiver<ExecutorInput>,
     pub(super) executor_connected: bool,
     pub(super) fence_agents: FenceAgents,
+    pub(super) checks: LivenessChecks,
+    /// The heartbeat thread is not told that the loop runs, so it stops sending.
+    pub(super) heartbeats_suspended: bool,
     pub(super) alerts: Alerts,
     pub(super) vouching: Vouching,
     pub(super) log: std::sync::mpsc::Sender<Batch>,
@@ -215,13 +219,16 @@ impl Daemon {
                 }
                 Some((plan, answer)) = self.planned.recv() => self.take_plan(plan, answer),
                 Some(input) = self.fence_agents.next() => self.step(input),
+                Some(input) = self.checks.next() => self.step(input),
                 Some(input) = self.tool_inputs.recv() => self.take_tool(input),
                 Some(reread) = self.rereads.next() => self.take_conf(reread),
                 _ = terminate.recv() => self.wish_to_leave(),
                 _ = interrupt.recv() => self.wish_to_leave(),
             }
             self.peers.flush();
-            self.heartbeats.alive();
+            if !self.heartbeats_suspended {
+                self.heartbeats.alive();
+            }
             if self.showing.is_due(self.began.elapsed()) {
                 self.showing.publish(self.core.document_parts());
             }
@@ -519,6 +526,16 @@ impl Daemon {
                     if let Err(error) = self.executor.try_send(command) {
                         tracing::error!(%error, "the executor takes no commands");
                     }
+                }
+                Output::PingExecutor => self.checks.ping_executor(),
+                Output::RestartExecutor => self.checks.restart_executor(),
+                Output::TestOwnPort => self.checks.test_own_port(),
+                Output::SuspendHeartbeats(suspend) => {
+                    tracing::warn!(
+                        suspend,
+                        "heartbeats follow the test of this node's own TCP port"
+                    );
+                    self.heartbeats_suspended = suspend;
                 }
                 Output::Reply { id, outcome } => self.showing.answer(id, outcome),
                 Output::Plan { plan, document, now } => {

@@ -44,6 +44,7 @@ use super::executor_link;
 use super::fence_agents::FenceAgents;
 use super::found;
 use super::heartbeats::Heartbeats;
+use super::liveness_checks::LivenessChecks;
 use super::peers::Peers;
 use super::reload::Rereads;
 use super::run::{Daemon, End, scheduler_task};
@@ -189,6 +190,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
 
     let (addresses, unresolved) = heartbeat::resolve(&conf);
     let listeners = listen(&me, &addresses, &unresolved)?;
+    let own_addresses = listeners.iter().filter_map(|one| one.local_addr().ok()).collect();
     let view_file = paths.cib_dir().join("view");
     let identity = membership::core::Identity {
         node: me.id,
@@ -304,6 +306,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         executor_inputs,
         executor_connected: false,
         fence_agents: FenceAgents::new(paths),
+        checks: LivenessChecks::new(paths.lrmd_socket(), own_addresses),
+        heartbeats_suspended: false,
         alerts: Alerts::default(),
         vouching: Vouching::new(paths, &conf),
         log,

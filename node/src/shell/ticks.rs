@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use crate::core::message::PeerMessage;
 use crate::core::{Input, Output};
 
 /// The pause while something is under way: the shortest waits of the core are a few milliseconds.
@@ -39,16 +38,20 @@ impl Ticks {
 
     /// Notes an input of the core, which may begin a short wait there.
     pub(super) fn took(&mut self, now: Duration, input: &Input) {
-        if !matches!(input, Input::Tick | Input::Peer { message: PeerMessage::Raft(_), .. }) {
+        let is_routine = matches!(input, Input::Tick | Input::ExecutorResponded)
+            || matches!(input, Input::Peer { message, .. } if message.is_routine());
+        if !is_routine {
             self.last_work = now;
         }
     }
 
-    /// Notes what the core wants done. An idle one only sends and answers the heartbeats of the log.
+    /// Notes what the core wants done. An idle one only sends and answers pings and the heartbeats of the log.
     pub(super) fn gave(&mut self, now: Duration, outputs: &[Output]) {
-        let is_of_log =
-            |output| matches!(output, &Output::Send { message: PeerMessage::Raft(_), .. });
-        if !outputs.iter().all(is_of_log) {
+        let is_routine = |output: &Output| {
+            matches!(output, Output::PingExecutor)
+                || matches!(output, Output::Send { message, .. } if message.is_routine())
+        };
+        if !outputs.iter().all(is_routine) {
             self.last_work = now;
         }
     }
@@ -57,6 +60,8 @@ impl Ticks {
 #[cfg(test)]
 mod tests {
     use model::NodeId;
+
+    use crate::core::message::PeerMessage;
 
     use super::*;
 

@@ -83,6 +83,7 @@ fn lasting(daemon: &Daemon) -> Vec<String> {
     if !daemon.executor_connected {
         all.push("this node's lrmd is away: nothing can be started or stopped here".to_owned());
     }
+    all.extend(core.liveness_warnings());
     all.extend(daemon.heartbeats.snapshot().warnings);
     all.extend(core.fencer().records().into_iter().filter_map(stonithd::core::Record::alarm));
     let names: Vec<String> = unconnected(daemon).map(|node| daemon.name(node)).collect();

@@ -326,6 +326,8 @@ impl World {
                     }
                     self.command_executor(node, command);
                 }
+                Output::PingExecutor => self.input(node, life, Input::ExecutorResponded),
+                Output::RestartExecutor | Output::TestOwnPort | Output::SuspendHeartbeats(_) => {}
                 Output::Reply { id, outcome } => self.replied(node, id, &outcome),
                 Output::Plan { plan, document, now } => {
                     self.plan(node, life, plan, &document, now);

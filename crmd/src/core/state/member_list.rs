@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{BootId, ExecutorId, Incarnation, Member, Monotonic, NodeId, WallTime};
 
-use crate::core::interface::Now;
+use crate::core::interface::{Fault, Now};
 
 /// How long a member may take to answer a join before the others go on without its answer. Executors
 /// answer from memory, so this is many times what a healthy node needs.
@@ -34,6 +34,8 @@ pub(in crate::core) struct MemberState {
     joined: bool,
     /// It did not answer in time.
     silent: bool,
+    /// The reason why it has missed its deadline, too.
+    fault: Option<Fault>,
     /// The highest report recorded, and from which executor: each one counts from the beginning.
     heard: (Option<ExecutorId>, u64),
     /// Its executor refuses for want of quorum: nothing is sent before that.
@@ -59,6 +61,15 @@ impl MemberState {
     /// Tells whether it did not answer in time.
     pub(in crate::core) fn is_silent(&self) -> bool {
         self.silent
+    }
+
+    pub(in crate::core) fn fault(&self) -> Option<Fault> {
+        self.fault
+    }
+
+    /// Notes that it has missed its deadline. Returns `false` if that was known.
+    pub(in crate::core) fn set_fault(&mut self, fault: Fault) -> bool {
+        self.fault.replace(fault).is_none()
     }
 
     /// Tells whether its history is known and it still answers.
@@ -111,6 +122,7 @@ impl MemberState {
             self.heard = (Some(executor), 0);
         }
         (self.joined, self.silent, self.asked) = (true, false, None);
+        self.fault = None;
         first
     }
 
@@ -147,6 +159,7 @@ impl Members {
             asked: Some(now.monotonic),
             joined: false,
             silent: false,
+            fault: None,
             heard: before.map_or((None, 0), |state| state.heard),
             held_until: None,
             dismissed: false,

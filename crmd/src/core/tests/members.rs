@@ -654,3 +654,18 @@ fn a_leader_that_has_its_quorum_back_begins_anew_under_higher_numbers() {
         .collect();
     assert_eq!(sequences, [3, 4, 5], "the first three joins had 0 to 2");
 }
+
+#[test]
+fn a_stop_without_a_result_fails_on_a_member_that_does_not_respond() {
+    let mut world = World::formed();
+    world.graphs.push_back(graph(&operation(1, "stop", 3, 0, &[])));
+    world.tell(Event::Replan { reason: "test".to_owned() });
+    world.pass(10);
+    world.histories.remove(&NodeId(3));
+    let fault = crate::core::interface::Fault::Connection;
+    world.tell(Event::Unresponsive { node: NodeId(3), fault });
+    world.pass(79_000);
+    assert_eq!(world.attribute(3, "fail-count-web#stop_0"), None);
+    world.pass(1_000);
+    assert_eq!(world.attribute(3, "fail-count-web#stop_0"), Some("INFINITY"));
+}

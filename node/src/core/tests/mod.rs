@@ -3,5 +3,6 @@
 mod cluster;
 mod fencing;
 mod leaving;
+mod liveness;
 mod returning;
 mod standstill;

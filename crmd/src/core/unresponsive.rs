@@ -1,0 +1,90 @@
+//! Members that send heartbeats but cannot run operations or report results.
+
+use model::{ExecStatus, NodeId, OcfCode, OpRecord, Safeguard};
+
+use super::controller::Controller;
+use super::entry::RecordState;
+use super::in_flight::{OperationKey, pending_record};
+use super::interface::{Duty, Effect, Fault, Now};
+use super::state::{MemberState, Urgency};
+
+/// The way in which the scheduler sees a member that does not respond.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Treatment {
+    /// Its resources stay where they may be, and nothing new goes there.
+    Wait,
+    /// It must be fenced.
+    Fence,
+    /// It counts as stopped, so that it delays nothing and is not fenced after each boot.
+    Ignore,
+}
+
+impl Controller {
+    /// Notes that a member has missed its deadline. The mark ends when its executor answers a join.
+    pub(super) fn unresponsive(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        fault: Fault,
+        out: &mut Vec<Effect>,
+    ) {
+        if !self.decides() || !self.members.get_mut(node).is_some_and(|m| m.set_fault(fault)) {
+            return;
+        }
+        self.give_up_on(now, node, out);
+        self.want_plan(now, Urgency::Now, format!("{} does not respond", self.name(node)));
+    }
+
+    pub(super) fn treatment(&self, node: NodeId, member: &MemberState) -> Treatment {
+        if self.duty() != Duty::Dc || !self.config.options().fencing {
+            return Treatment::Wait;
+        }
+        let was_fenced = self.records.get(node).is_some_and(|r| r.state == RecordState::Fenced);
+        match (self.has_started_nothing(node), member.fault()) {
+            (true, Some(_)) => Treatment::Ignore,
+            (true, None) if was_fenced => Treatment::Ignore,
+            (false, Some(_)) => Treatment::Fence,
+            (_, None) => Treatment::Wait,
+        }
+    }
+
+    /// Returns `true` if the log shows that the cluster has started nothing in a member's boot, or has stopped it.
+    pub fn has_started_nothing(&self, node: NodeId) -> bool {
+        let is_empty = self.records.get(node).is_some_and(|record| {
+            record.state == RecordState::Clean || !self.view.has_boot(node, record.boot)
+        });
+        // a partition that ignores quorum starts resources without a record
+        is_empty && self.records.proposed(node).is_none() && !self.config.options().ignores_quorum()
+    }
+
+    /// Handles an operation whose result is overdue.
+    ///
+    /// A member that responds is asked for the result, because its executor enforces the timeout and the operation
+    /// may have waited in a queue. On a member that does not respond, the operation has failed.
+    pub(super) fn operation_overdue(
+        &mut self,
+        now: Now,
+        key: &OperationKey,
+        out: &mut Vec<Effect>,
+    ) {
+        let is_silent = self.members.get(key.node).is_some_and(MemberState::is_silent);
+        if !is_silent || !Safeguard::ConnectionDeadline.is_enabled() {
+            return self.reconnected(now, key.node, out);
+        }
+        let operation = self.in_flight.get(key).and_then(|sent| sent.operation.as_deref());
+        // a failed probe would count as a second active copy of a resource that runs elsewhere
+        let Some(operation) = operation.filter(|_| key.runs_once() && !key.is_probe()) else {
+            self.drop_operation(key);
+            let reason = format!("{} sent no result for {}", self.name(key.node), key.resource);
+            return self.want_plan(now, Urgency::Soon, reason);
+        };
+        let record = OpRecord {
+            call_id: self.next_call_id(key.node, &key.resource),
+            rc: OcfCode::UnknownError.code(),
+            status: ExecStatus::Timeout,
+            exit_reason: format!("{} sent no result", self.name(key.node)),
+            ..pending_record(now, operation)
+        };
+        self.operation_ended(now, key.node, &record, out);
+    }
+}

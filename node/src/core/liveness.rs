@@ -1,0 +1,149 @@
+//! Deadlines for an executor that hangs, and for a member whose heartbeats arrive but whose messages do not.
+//!
+//! Each node pings its executor and the other members. It restarts an executor that does not respond, and reports
+//! in its own responses when that has not helped. The DC has such a node fenced. It also has a member fenced that
+//! it cannot reach, but only while it reaches a majority: otherwise the fault may be its own.
+//!
+//! A pair without a connection has no majority and no DC. There, a node that cannot even connect to its own port
+//! knows that it is the faulty one. It stops its heartbeats, so that the other node fences it. If both nodes reach
+//! their own ports, nobody can tell which one is healthy, and neither is fenced.
+
+use crmd::core::interface::{Duty, Fault};
+use crmd::core::{self as controller, Now};
+use model::{ExitCode, Monotonic, NodeId, Safeguard};
+
+use super::interface::Output;
+use super::message::{Outcome, PING_ID, PeerMessage};
+use super::node_core::NodeCore;
+use super::state::{FAILURE_TIMEOUT_MS, Withdrawal};
+
+impl NodeCore {
+    /// Sends the pings that are due, and acts on missing responses.
+    pub(super) fn check_liveness(&mut self, now: Now, out: &mut Vec<Output>) {
+        if !self.pings.tick(now.monotonic) {
+            return;
+        }
+        if Safeguard::ExecutorDeadline.is_enabled() {
+            self.check_executor(now, out);
+        }
+        if Safeguard::ConnectionDeadline.is_enabled() {
+            self.check_peers(now, out);
+        }
+        for node in self.others() {
+            self.send(node, PeerMessage::ping(), out);
+        }
+    }
+
+    fn check_executor(&mut self, now: Now, out: &mut Vec<Output>) {
+        if self.pings.take_executor_restart() {
+            out.push(Output::RestartExecutor);
+        }
+        out.push(Output::PingExecutor);
+        if self.pings.has_executor_failed() {
+            self.report_fault(now, self.settings.me, Fault::Executor);
+        }
+    }
+
+    fn check_peers(&mut self, now: Now, out: &mut Vec<Output>) {
+        for node in self.others() {
+            if !self.pings.is_unreachable(node) {
+                continue;
+            }
+            // a boot in which nothing was started is not fenced, so that needs no majority
+            if self.pings.may_judge() || self.controller.has_started_nothing(node) {
+                self.report_fault(now, node, Fault::Connection);
+            }
+            if self.dc() == Some(node) {
+                self.give_up_requests(now, node, out);
+            }
+        }
+        let is_cut_off = self.is_pair() && self.pings.late_peers().next().is_some();
+        if is_cut_off || self.withdrawal == Withdrawal::Withdrawn {
+            out.push(Output::TestOwnPort);
+        }
+        if let Withdrawal::Returning { until } = self.withdrawal
+            && (now.monotonic >= until || !self.others().is_empty())
+        {
+            self.withdrawal = Withdrawal::None;
+        }
+    }
+
+    fn report_fault(&mut self, now: Now, node: NodeId, fault: Fault) {
+        if self.duty() != Duty::Member && !self.is_in_doubt() {
+            self.tell_controller(now, controller::Event::Unresponsive { node, fault });
+        }
+    }
+
+    /// Ends the requests of tools that wait for a DC which cannot be reached.
+    fn give_up_requests(&mut self, now: Now, dc: NodeId, out: &mut Vec<Output>) {
+        let text = format!(
+            "the DC {} does not respond; check whether the change was made, then try again",
+            self.name_of(dc)
+        );
+        for id in self.questions.dc_changed(now.monotonic) {
+            let outcome = Outcome::refused(ExitCode::Indeterminate, text.clone());
+            out.push(Output::Reply { id, outcome });
+        }
+    }
+
+    fn is_pair(&self) -> bool {
+        self.settings.nodelist.len() == 2 && self.consensus.voters().len() == 2
+    }
+
+    /// Withdraws a node of a pair that reaches neither its peer nor itself, and brings it back later.
+    pub(super) fn own_port_tested(&mut self, now: Monotonic, is_open: bool, out: &mut Vec<Output>) {
+        let is_withdrawn = self.withdrawal == Withdrawal::Withdrawn;
+        let is_cut_off = self.pings.late_peers().any(|node| self.pings.is_unreachable(node));
+        if is_open && is_withdrawn {
+            self.withdrawal = Withdrawal::Returning { until: now + FAILURE_TIMEOUT_MS };
+            out.push(Output::SuspendHeartbeats(false));
+        } else if !is_open && !is_withdrawn && is_cut_off && self.policy.fencing {
+            self.withdrawal = Withdrawal::Withdrawn;
+            out.push(Output::SuspendHeartbeats(true));
+        }
+    }
+
+    /// Responds to the ping of another member.
+    pub(super) fn respond_to_ping(&self, from: NodeId, out: &mut Vec<Output>) {
+        let has_failed =
+            self.pings.has_executor_failed() && Safeguard::ExecutorDeadline.is_enabled();
+        let code = if has_failed { ExitCode::Unavailable } else { ExitCode::Ok };
+        let outcome = Outcome { code, ..Outcome::done() };
+        self.send(from, PeerMessage::Answer { id: PING_ID, outcome }, out);
+    }
+
+    /// Takes the response of another member to a ping.
+    pub(super) fn take_ping_response(&mut self, now: Now, from: NodeId, outcome: &Outcome) {
+        self.pings.peer_responded(from);
+        if outcome.code == ExitCode::Unavailable {
+            self.report_fault(now, from, Fault::Executor);
+        }
+    }
+
+    /// Returns the warnings about processes that do not respond, for `pcs status`.
+    pub fn liveness_warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if self.pings.is_executor_late() {
+            warnings.push(
+                "this node's executor (lrmd) does not respond, so the state of its resources is unknown: check \
+                 that pcsd or systemd restarts it"
+                    .to_owned(),
+            );
+        }
+        if self.withdrawal == Withdrawal::Withdrawn {
+            warnings.push(
+                "this node cannot connect to the other node or to itself, and sends no heartbeats so that it is \
+                 fenced: look for a firewall that drops TCP"
+                    .to_owned(),
+            );
+        }
+        warnings.extend(self.pings.late_peers().map(|node| {
+            format!(
+                "{} sends heartbeats but does not respond, so the state of its resources is unknown: look for a \
+                 firewall or a wrong MTU",
+                self.name_of(node)
+            )
+        }));
+        warnings
+    }
+}

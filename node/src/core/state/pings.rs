@@ -1,0 +1,130 @@
+//! The time since this node's executor and each other member last responded to a ping.
+
+use std::collections::BTreeMap;
+
+use model::{Incarnation, Monotonic, NodeId, View};
+
+/// The time between two pings.
+const PING_INTERVAL_MS: u64 = 3_000;
+
+/// A process that misses three pings does not respond.
+const RESPONSE_TIMEOUT_MS: u64 = 10_000;
+
+/// A process that does not respond for this long has failed.
+pub(in crate::core) const FAILURE_TIMEOUT_MS: u64 = 30_000;
+
+/// A node daemon that starts sends heartbeats for up to this long before it has read its log and responds.
+const STARTUP_MS: u64 = 60_000;
+
+/// A longer gap between two ticks is a pause of this node, which is not the fault of another process.
+const TICK_GAP_MAX_MS: u64 = 500;
+
+/// A peer's times, on the clock of [`Pings`].
+#[derive(Debug)]
+struct Peer {
+    incarnation: Incarnation,
+    /// The last response; before the first one, the arrival of the member.
+    responded_at: u64,
+    has_responded: bool,
+}
+
+/// The responses to pings, timed by a clock that stops while this node is paused.
+#[derive(Debug, Default)]
+pub(in crate::core) struct Pings {
+    clock_ms: u64,
+    last_tick: Option<Monotonic>,
+    next_round_at: u64,
+    executor_responded_at: u64,
+    executor_restarted_at: u64,
+    peers: BTreeMap<NodeId, Peer>,
+    /// The last round in which most members did not respond, so that this node may have been the faulty one.
+    isolated_at: u64,
+}
+
+impl Pings {
+    /// Advances the clock. Returns `true` if the next round of pings is due.
+    pub(in crate::core) fn tick(&mut self, now: Monotonic) -> bool {
+        let gap = self.last_tick.replace(now).map_or(0, |last| now.since(last));
+        self.clock_ms += gap.min(TICK_GAP_MAX_MS);
+        let is_due = self.clock_ms >= self.next_round_at;
+        if is_due {
+            self.next_round_at = self.clock_ms + PING_INTERVAL_MS;
+            if !self.reaches_majority() {
+                self.isolated_at = self.clock_ms;
+            }
+        }
+        is_due
+    }
+
+    /// Follows a new view. A restarted node daemon is a new peer.
+    pub(in crate::core) fn set_members(&mut self, view: &View, me: NodeId) {
+        self.peers.retain(|node, peer| {
+            view.members.get(node).is_some_and(|member| member.incarnation == peer.incarnation)
+        });
+        for member in view.members.values().filter(|member| member.id != me) {
+            let (incarnation, responded_at) = (member.incarnation, self.clock_ms);
+            let new = Peer { incarnation, responded_at, has_responded: false };
+            self.peers.entry(member.id).or_insert(new);
+        }
+    }
+
+    pub(in crate::core) fn executor_responded(&mut self) {
+        self.executor_responded_at = self.clock_ms;
+    }
+
+    pub(in crate::core) fn peer_responded(&mut self, node: NodeId) {
+        if let Some(peer) = self.peers.get_mut(&node) {
+            (peer.responded_at, peer.has_responded) = (self.clock_ms, true);
+        }
+    }
+
+    pub(in crate::core) fn is_executor_late(&self) -> bool {
+        self.since(self.executor_responded_at) >= RESPONSE_TIMEOUT_MS
+    }
+
+    pub(in crate::core) fn has_executor_failed(&self) -> bool {
+        self.since(self.executor_responded_at) >= FAILURE_TIMEOUT_MS
+    }
+
+    /// Returns `true`, once per timeout, while the executor does not respond.
+    pub(in crate::core) fn take_executor_restart(&mut self) -> bool {
+        let last = self.executor_responded_at.max(self.executor_restarted_at);
+        let is_due = self.since(last) >= RESPONSE_TIMEOUT_MS;
+        if is_due {
+            self.executor_restarted_at = self.clock_ms;
+        }
+        is_due
+    }
+
+    /// Returns the members that have stopped responding.
+    pub(in crate::core) fn late_peers(&self) -> impl Iterator<Item = NodeId> {
+        let late = self.peers.iter().filter(|(_, peer)| peer.has_responded && self.is_late(peer));
+        late.map(|(node, _)| *node)
+    }
+
+    /// Returns `true` if a member has not responded for the failure timeout. Either side may be at fault.
+    pub(in crate::core) fn is_unreachable(&self, node: NodeId) -> bool {
+        self.peers.get(&node).is_some_and(|peer| {
+            let startup_ms = if peer.has_responded { 0 } else { STARTUP_MS };
+            self.since(peer.responded_at) >= FAILURE_TIMEOUT_MS + startup_ms
+        })
+    }
+
+    /// Returns `true` if most members, this one included, have responded for as long as a late member needs to fail.
+    pub(in crate::core) fn may_judge(&self) -> bool {
+        self.since(self.isolated_at) >= FAILURE_TIMEOUT_MS - RESPONSE_TIMEOUT_MS
+    }
+
+    fn reaches_majority(&self) -> bool {
+        let reached = 1 + self.peers.values().filter(|peer| !self.is_late(peer)).count();
+        reached * 2 > self.peers.len() + 1
+    }
+
+    fn is_late(&self, peer: &Peer) -> bool {
+        self.since(peer.responded_at) >= RESPONSE_TIMEOUT_MS
+    }
+
+    fn since(&self, at: u64) -> u64 {
+        self.clock_ms.saturating_sub(at)
+    }
+}

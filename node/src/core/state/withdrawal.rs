@@ -1,0 +1,18 @@
+//! The state of a node that has found its own network faulty.
+
+use model::Monotonic;
+
+/// A node of a pair withdraws so that its peer fences it. Until it is back, it must not fence that peer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(in crate::core) enum Withdrawal {
+    /// The node takes part as usual.
+    #[default]
+    None,
+    /// The node sends no heartbeats.
+    Withdrawn,
+    /// The node sends heartbeats again, and waits for a view with its peer.
+    Returning {
+        /// The time after which the peer counts as lost.
+        until: Monotonic,
+    },
+}

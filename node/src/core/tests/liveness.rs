@@ -1,0 +1,125 @@
+//! Executors that hang, and members whose messages do not arrive.
+
+use model::NodeId;
+
+use crate::core::Input;
+use crate::core::testing::{Cluster, FENCED, UNFENCED};
+
+/// Long enough for every deadline of a member that has responded before.
+const DEADLINES_MS: u64 = 50_000;
+
+fn formed(nodes: u32, properties: &[(&str, &str)]) -> Cluster {
+    let mut cluster = Cluster::with(nodes, properties, &["a", "b", "c"]);
+    cluster.run(4_000);
+    cluster
+}
+
+fn cut(cluster: &mut Cluster, node: NodeId, both_directions: bool) {
+    for other in cluster.hosts.keys().copied().filter(|id| *id != node).collect::<Vec<_>>() {
+        cluster.held.insert((node, other));
+        if both_directions {
+            cluster.held.insert((other, node));
+        }
+    }
+}
+
+/// Runs until a device acts, and returns what it did.
+fn first_fencing(cluster: &mut Cluster) -> Vec<String> {
+    for _ in 0..DEADLINES_MS / 100 {
+        if cluster.fenced.is_empty() {
+            cluster.run(100);
+        }
+    }
+    cluster.fenced.clone()
+}
+
+#[test]
+fn a_hung_executor_is_restarted_and_nobody_is_fenced() {
+    let mut cluster = formed(3, FENCED);
+    let node = cluster.follower();
+    cluster.host(node).executor_hangs = true;
+    cluster.run(15_000);
+    assert_eq!(cluster.host(node).executor_kills, 1);
+    assert!(cluster.core(node).liveness_warnings()[0].contains("executor"));
+    cluster.host(node).executor_hangs = false;
+    cluster.restart_executor(node);
+    assert!(first_fencing(&mut cluster).is_empty());
+    assert!(cluster.core(node).liveness_warnings().is_empty());
+}
+
+#[test]
+fn a_node_whose_executor_does_not_return_is_fenced() {
+    for is_dc in [false, true] {
+        let mut cluster = formed(3, FENCED);
+        let node = if is_dc { cluster.dc() } else { cluster.follower() };
+        cluster.host(node).executor_hangs = true;
+        assert_eq!(first_fencing(&mut cluster), [format!("reboot n{node}")]);
+    }
+}
+
+#[test]
+fn without_fencing_its_resources_are_reported_as_unknown_and_stay() {
+    let mut cluster = formed(3, UNFENCED);
+    let (node, homes) = (cluster.follower(), ["a", "b", "c"].map(|id| cluster.home(id)));
+    cluster.host(node).executor_hangs = true;
+    cluster.run(DEADLINES_MS);
+    let waiting = cluster.core(cluster.dc()).waiting(cluster.clocks()).join("\n");
+    assert!(waiting.contains(&format!("resources on n{node} is unknown")), "{waiting}");
+    assert_eq!(["a", "b", "c"].map(|id| cluster.home(id)), homes);
+}
+
+#[test]
+fn only_the_member_without_a_connection_is_fenced() {
+    for (is_dc, both_directions) in [(false, true), (false, false), (true, true), (true, false)] {
+        let mut cluster = formed(3, FENCED);
+        let node = if is_dc { cluster.dc() } else { cluster.follower() };
+        cut(&mut cluster, node, both_directions);
+        assert_eq!(first_fencing(&mut cluster), [format!("reboot n{node}")], "{is_dc}");
+    }
+}
+
+#[test]
+fn a_fenced_node_that_returns_without_a_connection_delays_nothing_and_is_not_fenced_again() {
+    let mut cluster = formed(3, FENCED);
+    let (node, all) = (NodeId(3), [NodeId(1), NodeId(2), NodeId(3)]);
+    cut(&mut cluster, node, true);
+    assert_eq!(first_fencing(&mut cluster).len(), 1);
+    cluster.view(&all[..2], true);
+    cluster.run(2_000);
+    cluster.start(node, false);
+    cluster.view(&all, true);
+    let new =
+        r#"<resources><primitive id="d" class="ocf" provider="sim" type="Thing"/></resources>"#;
+    cluster.change(cluster.dc(), &format!("<configuration>{new}</configuration>"));
+    cluster.run(2_000);
+    assert!(["a", "b", "c", "d"].iter().all(|id| cluster.home(id).len() == 1));
+    cluster.run(2 * DEADLINES_MS);
+    assert_eq!(cluster.fenced.len(), 1);
+}
+
+#[test]
+fn of_a_pair_only_a_node_that_cannot_reach_itself_withdraws() {
+    let mut cluster = formed(2, FENCED);
+    let (healthy, faulty) = (NodeId(1), NodeId(2));
+    cut(&mut cluster, faulty, true);
+    assert!(first_fencing(&mut cluster).is_empty());
+    assert!(cluster.hosts.values().all(|host| !host.heartbeats_suspended));
+    cluster.host(faulty).port_is_closed = true;
+    cluster.run(4_000);
+    assert!(
+        cluster.host(faulty).heartbeats_suspended && !cluster.host(healthy).heartbeats_suspended
+    );
+    cluster.view(&[faulty], true);
+    assert!(first_fencing(&mut cluster).is_empty(), "the faulty node must not fence");
+    cluster.view(&[healthy], true);
+    assert_eq!(first_fencing(&mut cluster), ["reboot n2"]);
+}
+
+#[test]
+fn a_pause_of_this_node_does_not_count_against_its_executor() {
+    let mut cluster = formed(1, UNFENCED);
+    cluster.now += DEADLINES_MS;
+    cluster.input(NodeId(1), Input::Tick);
+    cluster.run(4_000);
+    assert_eq!(cluster.host(NodeId(1)).executor_kills, 0);
+}

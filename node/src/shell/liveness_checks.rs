@@ -1,0 +1,87 @@
+//! Pings and restarts of the executor, and the test of this node's own port.
+
+use std::io;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use tokio::net::{TcpStream, UnixStream};
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use wire::hands::RepetitionsRequest;
+use wire::hands::hands_client::HandsClient;
+
+use crate::core::Input;
+
+/// The time limit of one check, which keeps the number of open checks small.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Runs the checks that the core asks for, beside the loop.
+pub(super) struct LivenessChecks {
+    executor_socket: PathBuf,
+    own_addresses: Vec<SocketAddr>,
+    running: JoinSet<Option<Input>>,
+}
+
+impl LivenessChecks {
+    pub(super) fn new(executor_socket: PathBuf, own_addresses: Vec<SocketAddr>) -> Self {
+        Self { executor_socket, own_addresses, running: JoinSet::new() }
+    }
+
+    /// Returns the next result for the core, or `None` if no check is running.
+    pub(super) async fn next(&mut self) -> Option<Input> {
+        loop {
+            if let Ok(Some(input)) = self.running.join_next().await? {
+                return Some(input);
+            }
+        }
+    }
+
+    /// Sends a request that the executor's loop must answer, and that executors of all versions know.
+    pub(super) fn ping_executor(&mut self) {
+        let socket = self.executor_socket.clone();
+        let ping = async move {
+            let mut client = HandsClient::new(wire::client::connect(&socket).await.ok()?);
+            match client.repetitions(RepetitionsRequest::default()).await {
+                Err(status) if status.code() != tonic::Code::Unimplemented => None,
+                Ok(_) | Err(_) => Some(Input::ExecutorResponded),
+            }
+        };
+        self.running.spawn(async { timeout(CHECK_TIMEOUT, ping).await.ok()? });
+    }
+
+    /// Kills the executor. systemd or pcsd starts the next one, which takes over the running operations.
+    pub(super) fn restart_executor(&mut self) {
+        let socket = self.executor_socket.clone();
+        self.running.spawn(async move {
+            // without a listener the executor has already ended
+            timeout(CHECK_TIMEOUT, kill_listener(&socket)).await.ok()?.ok()?;
+            let text = "this node's executor (lrmd) did not respond, and was killed to restart it";
+            Some(Input::Happened(text.to_owned()))
+        });
+    }
+
+    /// Tests whether a TCP connection to one of this node's own addresses can be made.
+    pub(super) fn test_own_port(&mut self) {
+        let addresses = self.own_addresses.clone();
+        self.running.spawn(async move {
+            for address in addresses {
+                if let Ok(Ok(_)) = timeout(CHECK_TIMEOUT / 2, TcpStream::connect(address)).await {
+                    return Some(Input::OwnPortTested { is_open: true });
+                }
+            }
+            Some(Input::OwnPortTested { is_open: false })
+        });
+    }
+}
+
+/// Kills the process that listens on a socket. The kernel names it even if it accepts no connection.
+async fn kill_listener(socket: &Path) -> io::Result<()> {
+    let pid = UnixStream::connect(socket).await?.peer_cred()?.pid();
+    // a process of another namespace has the id 0, which would mean our own process group
+    let pid = pid.filter(|pid| *pid > 1).ok_or(io::ErrorKind::NotFound)?;
+    Ok(kill(Pid::from_raw(pid), Signal::SIGKILL)?)
+}
