@@ -9,10 +9,19 @@ use std::time::Duration;
 use exec::fence_agent::Parameters;
 use exec::secrets::Secrets;
 use exec::{Ending, Limits, fence_agent};
-use model::{AgentAction, ExecStatus, Interval, OcfCode, Operation, ResourceId};
+use model::{AgentAction, ExecStatus, OcfCode, Operation, ResourceId};
+use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::agent;
 use crate::core::{Outcome, timed_out};
+use crate::device_login::DeviceLogin;
+use crate::paths::Paths;
+
+/// The default of `pcmk_monitor_retries`.
+const TRIES: u32 = 2;
+
+/// The pause between two tries.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// The devices that were started on this node in this incarnation of the executor.
 #[derive(Debug, Default)]
@@ -25,7 +34,7 @@ impl FenceDevices {
     pub(crate) async fn execute(
         &self,
         operation: &Operation,
-        secrets: &Secrets,
+        paths: &Paths,
         stop: impl Future<Output = ()>,
     ) -> Outcome {
         let is_probe = operation.action == AgentAction::Monitor && operation.interval_ms == 0;
@@ -38,7 +47,7 @@ impl FenceDevices {
                 done(OcfCode::NotRunning)
             }
             AgentAction::Start | AgentAction::Monitor => {
-                let outcome = ask(operation, secrets, stop).await;
+                let outcome = check(operation, paths, stop).await;
                 if operation.action == AgentAction::Start && outcome.rc == OcfCode::Ok.code() {
                     self.started().insert(operation.resource.clone());
                 }
@@ -62,8 +71,69 @@ fn done(code: OcfCode) -> Outcome {
     }
 }
 
-/// Asks a device whether it is there.
-async fn ask(operation: &Operation, secrets: &Secrets, stop: impl Future<Output = ()>) -> Outcome {
+/// Runs the monitor action of a device, with retries, within the operation's timeout.
+///
+/// The fencer has priority at the device. If it leaves less than half of the timeout, the check is skipped and counts
+/// as a success: a device must not fail because it is fencing.
+async fn check(operation: &Operation, paths: &Paths, stop: impl Future<Output = ()>) -> Outcome {
+    let number = |name: &str| operation.parameters.get(name)?.trim().parse::<i64>().ok();
+    let mut tries_left = number("pcmk_monitor_retries").unwrap_or(TRIES.into());
+    let is_limited = number("pcmk_action_limit").is_none_or(|limit| limit >= 0);
+    let login = DeviceLogin::new(&paths.run, operation.resource.as_str());
+    let secrets = Secrets::below(&paths.secrets);
+    let (began, limit) = (Instant::now(), Duration::from_millis(operation.timeout_ms));
+    let mut stop = std::pin::pin!(stop);
+    let mut failure = None;
+    let outcome = loop {
+        let turn = async {
+            if failure.is_some() {
+                sleep(RETRY_PAUSE).await;
+            }
+            if !is_limited {
+                return Ok(None);
+            }
+            timeout_at(began + limit / 2, login.begin_monitor()).await
+        };
+        let turn = tokio::select! {
+            turn = turn => turn,
+            () = &mut stop => break Outcome { status: ExecStatus::Cancelled, ..done(OcfCode::UnknownError) },
+        };
+        let Ok(_login) = turn else { break failure.unwrap_or_else(Outcome::ok) };
+        let mut is_preempted = false;
+        let end = async {
+            tokio::select! {
+                () = &mut stop => {}
+                () = login.preempted(), if is_limited => is_preempted = true,
+            }
+        };
+        let outcome = ask(operation, &secrets, limit.saturating_sub(began.elapsed()), end).await;
+        if outcome.status == ExecStatus::Cancelled && is_preempted {
+            if began.elapsed() > limit / 2 {
+                break failure.unwrap_or_else(Outcome::ok);
+            }
+            continue;
+        }
+        tries_left -= 1;
+        let has_failed =
+            outcome.status == ExecStatus::Done && outcome.rc == OcfCode::UnknownError.code();
+        // another try needs time to give a better result than a timeout
+        let next_ends = began.elapsed() + RETRY_PAUSE + Duration::from_millis(outcome.exec_time_ms);
+        if !has_failed || tries_left <= 0 || next_ends >= limit {
+            break outcome;
+        }
+        failure = Some(outcome);
+    };
+    let exec_time_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
+    Outcome { exec_time_ms, ..outcome }
+}
+
+/// Runs the monitor action of a device once.
+async fn ask(
+    operation: &Operation,
+    secrets: &Secrets,
+    limit: Duration,
+    stop: impl Future<Output = ()>,
+) -> Outcome {
     let file = match fence_agent::find(&operation.agent.kind) {
         Ok(file) => file,
         Err(why) => return agent::not_installed(why),
@@ -80,14 +150,11 @@ async fn ask(operation: &Operation, secrets: &Secrets, stop: impl Future<Output 
         Ok(program) => program,
         Err(exit_reason) => return Outcome { exit_reason, ..done(OcfCode::NotConfigured) },
     };
-    let own = given("pcmk_monitor_timeout").and_then(|text| text.parse().ok());
-    let timeout_ms = own.map_or(operation.timeout_ms, |Interval(ms)| ms);
-    let limits = Limits::within(Duration::from_millis(timeout_ms));
-    let finished = exec::run(&program, &limits, stop).await;
+    let finished = exec::run(&program, &Limits::within(limit), stop).await;
     let exec_time_ms = finished.elapsed_ms;
     match &finished.ending {
         Ending::Exited(0) => Outcome { exec_time_ms, ..done(OcfCode::Ok) },
-        Ending::TimedOut => timed_out(timeout_ms, exec_time_ms),
+        Ending::TimedOut => timed_out(operation.timeout_ms, exec_time_ms),
         Ending::Stopped => {
             Outcome { status: ExecStatus::Cancelled, exec_time_ms, ..done(OcfCode::UnknownError) }
         }

@@ -134,9 +134,8 @@ struct Task {
 impl Task {
     async fn execute(self) {
         if self.operation.agent.class == "stonith" {
-            let secrets = Secrets::below(&self.paths.secrets);
             let stop = self.kill.notified();
-            let outcome = self.fence_devices.execute(&self.operation, &secrets, stop).await;
+            let outcome = self.fence_devices.execute(&self.operation, &self.paths, stop).await;
             return self.tell(outcome).await;
         }
         let located = match agent::locate(&self.paths, &self.operation.agent) {

@@ -6,6 +6,7 @@
 mod agent;
 pub mod by_hand;
 pub mod core;
+pub mod device_login;
 mod fence_device;
 mod forker;
 mod kept;

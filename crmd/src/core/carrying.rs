@@ -13,7 +13,8 @@
 use std::collections::BTreeMap;
 
 use model::{
-    AgentAction, AgentSpec, ExecStatus, ExecutorCommand, NodeId, OpRecord, Operation, ResourceId,
+    AgentAction, AgentSpec, ExecStatus, ExecutorCommand, Interval, NodeId, OpRecord, Operation,
+    ResourceId,
 };
 use pengine::status::Status;
 
@@ -211,7 +212,7 @@ impl Controller {
             },
             action: key.operation.action.clone(),
             interval_ms: key.operation.interval_ms,
-            timeout_ms: Some(action.timeout_ms()).filter(|ms| *ms > 0).unwrap_or(20_000),
+            timeout_ms: timeout_ms(action, &key),
             start_delay_ms: action.meta("start_delay").and_then(|d| d.parse().ok()).unwrap_or(0),
             parameters,
             transition_key: transition_key.clone(),
@@ -526,4 +527,13 @@ impl Controller {
             self.want_plan(now, Urgency::Soon, "a cancellation was refused".to_owned());
         }
     }
+}
+
+/// Returns the time limit of an operation. `pcmk_monitor_timeout` overrides that of a fence device's start or monitor.
+fn timeout_ms(action: &GraphAction, key: &OperationKey) -> u64 {
+    let is_device = action.resource.as_ref().is_some_and(|resource| resource.class == "stonith");
+    let checks_device = is_device && (key.is(&AgentAction::Start) || key.is(&AgentAction::Monitor));
+    let own = action.attributes.get("pcmk_monitor_timeout").filter(|_| checks_device);
+    let own = own.and_then(|text| text.parse().ok()).map(|Interval(ms)| ms);
+    own.into_iter().chain([action.timeout_ms()]).find(|ms| *ms > 0).unwrap_or(20_000)
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use tokio::sync::{mpsc, oneshot};
 
 use exec::secrets::Secrets;
+use lrmd::device_login::DeviceLogin;
 use model::Paths;
 use stonithd::agent;
 use stonithd::core::AgentCall;
@@ -97,8 +98,11 @@ impl FenceAgents {
         result: impl Future<Output = Result<String, String>> + Send + 'static,
     ) {
         let ended = self.ended.clone();
+        let login = DeviceLogin::new(&self.paths.lrmd_socket().with_file_name(""), &device);
         tokio::spawn(async move {
+            let held = login.preempt().await;
             let result = result.await;
+            drop(held);
             match &result {
                 Ok(_) => tracing::info!(device, "'{action}' is done"),
                 Err(why) => tracing::warn!(device, "'{action}' failed: {why}"),

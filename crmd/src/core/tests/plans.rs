@@ -450,3 +450,17 @@ fn a_failure_that_a_human_claims_counts_and_leaves_the_start_in_the_history() {
     let failure = world.entry("web_last_failure_0").unwrap();
     assert_eq!(failure.get("exit-reason"), Some("Simulated failure"));
 }
+
+#[test]
+fn pcmk_monitor_timeout_overrides_the_timeout_of_a_fence_device_only() {
+    for (class, timeout_ms) in [("stonith", 90_000), ("ocf", 20_000)] {
+        let mut world = World::formed();
+        let start = operation(1, "start", 2, 0, &[])
+            .replace("class=\"ocf\"", &format!("class=\"{class}\""))
+            .replace("<attributes ", "<attributes pcmk_monitor_timeout=\"90s\" ");
+        world.graphs.push_back(graph(&start));
+        world.tell(Event::Replan { reason: "test".to_owned() });
+        world.pass(10);
+        assert_eq!(world.one().timeout_ms, timeout_ms);
+    }
+}
