@@ -255,7 +255,8 @@ impl Controller {
                 let base = id.split(':').next().unwrap_or(id);
                 let meant = wanted.as_ref().is_none_or(|w| w.contains(id) || w.contains(base));
                 if meant {
-                    let failed = last_failure_in(history).is_some();
+                    let failed =
+                        last_failure_in(history).is_some_and(|entry| !is_good_probe(entry));
                     targets.push((node, ResourceId::from(id), failed));
                 }
             }
@@ -319,6 +320,14 @@ fn resource_on_node(action: &GraphAction) -> Option<(NodeId, ResourceId)> {
 fn last_failure_in(history: &Element) -> Option<&Element> {
     let id = format!("{}_last_failure_0", history.id().unwrap_or_default());
     history.children().find(|entry| entry.id() == Some(&id))
+}
+
+/// Returns `true` for a probe that found its resource active. It is stored as a failure because the plan expected a
+/// stopped resource.
+fn is_good_probe(entry: &Element) -> bool {
+    let code = entry.get("rc-code").and_then(|rc| rc.parse().ok()).map(OcfCode::from_code);
+    entry.get("operation_key").is_some_and(|key| key.ends_with("_monitor_0"))
+        && matches!(code, Some(OcfCode::Ok | OcfCode::RunningPromoted))
 }
 
 fn primitives_of_option(config: Option<&Element>, id: &str) -> BTreeSet<String> {

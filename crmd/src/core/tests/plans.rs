@@ -464,3 +464,18 @@ fn pcmk_monitor_timeout_overrides_the_timeout_of_a_fence_device_only() {
         assert_eq!(world.one().timeout_ms, timeout_ms);
     }
 }
+
+#[test]
+fn a_cleanup_skips_a_resource_that_a_probe_found_active() {
+    for (rc, is_kept) in [(0, true), (8, true), (1, false)] {
+        let mut world = World::formed();
+        world.graphs.push_back(graph(&operation(1, "monitor", 2, 0, &[])));
+        world.tell(Event::Replan { reason: "test".to_owned() });
+        world.pass(10);
+        let probe = world.one();
+        world.ends(&probe, rc);
+        let cleanup = crate::core::interface::Cleanup { only_failed: true, ..Default::default() };
+        world.tell(Event::Cleanup(cleanup));
+        assert_eq!(world.entry("web_last_0").is_some(), is_kept);
+    }
+}
