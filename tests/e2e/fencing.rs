@@ -66,7 +66,8 @@ fn removed_while_lost(world: &mut World) -> Told {
     world.host(home).cut(0)?;
     world.until_says(other, "pcs status", &["must be confirmed off"])?;
     world.does(other, &format!("pcs cluster node remove {name} --skip-offline"))?;
-    world.until_says(other, "pcs status", &["2 nodes configured", "must be confirmed off"])?;
+    world.until_says(other, "pcs status", &["UNCLEAN", "must be confirmed off"])?;
+    world.says(other, "pcs resource status one", &[&format!("Started {name}")])?;
     want(world.journal.count("one", "start end")? == 1, || "it was started twice".to_owned())?;
     world.crash(home)?;
     world.says(other, &format!("pcs stonith confirm {name} --force"), &["confirmed fenced"])?;

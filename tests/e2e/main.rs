@@ -27,6 +27,7 @@ mod failures;
 mod fence_agents;
 mod fencing;
 mod fields;
+mod half_alive;
 mod history;
 mod hosts_steps;
 mod imported;
@@ -81,6 +82,7 @@ fn stories() -> Vec<Story> {
         failures::STORIES,
         fence_agents::STORIES,
         fencing::STORIES,
+        half_alive::STORIES,
         quorum::STORIES,
         access::STORIES,
         alerts::STORIES,

@@ -39,9 +39,10 @@ impl Controller {
         for history in candidates {
             // only the scheduler knows which failures leave a resource active
             let status = status.get_or_insert_with(|| self.read_status(now));
-            let running = status.nodes.iter().filter(|n| n.id == node_id).flat_map(|n| &n.running);
+            let mut running =
+                status.nodes.iter().filter(|n| n.id == node_id).flat_map(|n| &n.running);
             let id = history.id().unwrap_or_default();
-            if running.into_iter().any(|one| one == id || one.split(':').next() == Some(id)) {
+            if running.any(|one| one == id || one.split(':').next() == Some(id)) {
                 found.push(from_history(history));
             }
         }

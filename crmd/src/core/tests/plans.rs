@@ -474,7 +474,7 @@ fn a_cleanup_skips_a_resource_that_a_probe_found_active() {
         world.pass(10);
         let probe = world.one();
         world.ends(&probe, rc);
-        let cleanup = crate::core::interface::Cleanup { only_failed: true, ..Default::default() };
+        let cleanup = Cleanup { only_failed: true, ..Cleanup::default() };
         world.tell(Event::Cleanup(cleanup));
         assert_eq!(world.entry("web_last_0").is_some(), is_kept);
     }
