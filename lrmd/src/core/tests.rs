@@ -790,6 +790,6 @@ fn a_restarted_executor_refuses_a_former_dc() {
     second.event(Event::StoredAuthority(term(5)));
     second.command(ExecutorCommand::Join { authority: term(4) });
     assert!(matches!(second.out.last(), Some(Effect::Report(ExecutorReport::Refused { .. }))));
-    second.command(ExecutorCommand::GiveWay { keeps_authority: false });
+    second.command(ExecutorCommand::GiveWay { keeps_authority: false, only: None });
     assert!(second.out.contains(&Effect::StoreAuthority(Authority::default())));
 }

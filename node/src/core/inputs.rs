@@ -312,6 +312,13 @@ impl NodeCore {
 
     pub(super) fn take_report(&mut self, now: Now, report: ExecutorReport, out: &mut Vec<Output>) {
         self.pings.executor_responded();
+        let log = (self.leadership.generation, self.leadership.term);
+        if let ExecutorReport::Refused { authority, highest, .. } = &report
+            && (authority.generation, authority.term) == log
+            && (highest.generation, highest.term) > log
+        {
+            out.extend(self.executor.drop_stale_authority(*highest).map(Output::Executor));
+        }
         if let ExecutorReport::History { authority, .. } = &report {
             self.executor.joined(*authority);
         }

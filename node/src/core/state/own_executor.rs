@@ -105,6 +105,20 @@ impl OwnExecutor {
         self.has_served_alone
     }
 
+    /// Notes that it refused the present DC in favour of `highest`, and returns the command that drops that authority.
+    ///
+    /// That applies while it gives way: the authority was stored under the void log, before this daemon started.
+    pub(in crate::core) fn drop_stale_authority(
+        &mut self,
+        highest: Authority,
+    ) -> Option<ExecutorCommand> {
+        let Some(ExecutorCommand::GiveWay { keeps_authority, .. }) = &mut self.gives_way else {
+            return None;
+        };
+        let is_stale = (highest.generation, highest.term) > self.obeyed;
+        if is_stale && std::mem::take(keeps_authority) { self.gives_way() } else { None }
+    }
+
     /// Tells, once, that alerts have not heard of a result.
     pub(in crate::core) fn is_unheard(&mut self, result: u64) -> bool {
         let is_new = result > self.alerted;
@@ -128,5 +142,23 @@ impl OwnExecutor {
     /// Returns the results that the DC has not acknowledged.
     pub(in crate::core) fn unacknowledged(&self) -> impl Iterator<Item = &ExecutorReport> {
         self.unacknowledged.values()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_authority_of_the_void_log_is_dropped_although_the_winner_has_asked_to_join() {
+        let term = |term| Authority { generation: Generation(2), term: Term(term), sequence: 0 };
+        let (mut executor, winner) = (OwnExecutor::default(), NodeId(1));
+        executor.join(term(3), winner);
+        assert_eq!(executor.drop_stale_authority(term(7)), None, "the log still counts");
+        executor.give_way(winner, false, false);
+        executor.join(term(3), winner);
+        assert_eq!(executor.drop_stale_authority(term(3)), None);
+        let command = ExecutorCommand::GiveWay { keeps_authority: false, only: None };
+        assert_eq!(executor.drop_stale_authority(term(7)), Some(command));
     }
 }
