@@ -135,6 +135,9 @@ pub fn metadata(name: &AgentName) -> Result<String, String> {
         }
         _ => {}
     }
+    if let Some(agent) = built_in(name) {
+        return ask(&agent.path, &agent.arguments, name);
+    }
     let Some(program) = program(name) else {
         return own_metadata(name);
     };
@@ -148,7 +151,7 @@ pub fn metadata(name: &AgentName) -> Result<String, String> {
     {
         return Ok(rest.to_owned());
     }
-    let text = ask(&program, name)?;
+    let text = ask(&program, &[], name)?;
     if let Some(stamp) = stamp {
         // the cache only saves time; without the right to write it we are slower
         let _slower = std::fs::create_dir_all(CACHE)
@@ -164,9 +167,9 @@ fn stamp(program: &Path) -> Option<String> {
     Some(format!("<!-- {} {} {} {} -->\n", m.ino(), m.size(), m.mtime(), m.mtime_nsec()))
 }
 
-fn ask(program: &Path, name: &AgentName) -> Result<String, String> {
+fn ask(program: &Path, arguments: &[String], name: &AgentName) -> Result<String, String> {
     let mut command = Command::new(program);
-    command.stdin(Stdio::null());
+    command.args(arguments).stdin(Stdio::null());
     if name.is_stonith() {
         command.args(["-o", "metadata"]);
     } else {
@@ -184,6 +187,11 @@ fn ask(program: &Path, name: &AgentName) -> Result<String, String> {
     }
 }
 
+/// Finds a fence agent that this program provides.
+fn built_in(name: &AgentName) -> Option<exec::fence_agent::Agent> {
+    name.is_stonith().then(|| exec::fence_agent::find_built_in(&name.kind)).flatten()
+}
+
 /// Tells whether we have such an agent ourselves.
 fn is_own(name: &AgentName) -> bool {
     let provider = name.provider.as_deref().unwrap_or_default();
@@ -195,7 +203,7 @@ pub fn is_installed(name: &AgentName) -> bool {
     match name.standard.as_str() {
         "systemd" | "service" => service_metadata(name).is_ok(),
         "ocf" if name.provider.is_none() => false,
-        _ => program(name).is_some() || is_own(name),
+        _ => program(name).is_some() || is_own(name) || built_in(name).is_some(),
     }
 }
 

@@ -4,6 +4,8 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use model::secret::Scrubber;
+use model::Paths;
+use model::fence_agent::{SBD_PLUGIN, WATCHDOG};
 
 use crate::environment::agent_environment;
 use crate::program::{Ending, Finished, Program};
@@ -11,6 +13,9 @@ use crate::secrets::{MARK, SecretError, Secrets};
 
 /// Where they are installed.
 const DIRECTORIES: [&str; 2] = ["/usr/sbin", "/sbin"];
+
+/// The plugins of cluster-glue are installed in one of these.
+const PLUGIN_DIRECTORIES: [&str; 2] = ["/usr/lib/stonith/plugins", "/usr/lib64/stonith/plugins"];
 
 /// Agents write much when they fail; so much of it is quoted.
 const QUOTED_MAX: usize = 300;
@@ -62,18 +67,79 @@ impl Parameters {
     }
 }
 
+/// The command that runs a fence agent.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Agent {
+    /// The program.
+    pub path: PathBuf,
+    /// Empty for an installed agent. For a built-in one, its name in this program.
+    pub arguments: Vec<String>,
+}
+
 /// Finds a fence agent.
 ///
 /// # Errors
 /// It is not installed, or that is no name of one.
-pub fn find(agent: &str) -> Result<PathBuf, String> {
-    if agent.is_empty() || agent.contains('/') || agent.starts_with('.') {
+pub fn find(agent: &str) -> Result<Agent, String> {
+    let is_part = |part: &str| !part.is_empty() && !part.starts_with('.');
+    if !agent.split('/').all(is_part) || agent.split('/').count() > 2 {
         return Err(format!("`{agent}` is no name of a fence agent"));
     }
+    if let Some(built_in) = find_built_in(agent) {
+        return Ok(built_in);
+    }
+    if agent.contains('/') {
+        return Err(format!(
+            "the plugin {agent} is not installed on this node: {}",
+            plugin_remedy(agent)
+        ));
+    }
     let mut files = DIRECTORIES.iter().map(|directory| Path::new(directory).join(agent));
-    files
-        .find(|file| file.is_file())
+    let path = files.find(|file| file.is_file());
+    path.map(|path| Agent { path, arguments: Vec::new() })
         .ok_or_else(|| format!("the fence agent {agent} is not installed on this node"))
+}
+
+/// Finds an agent that this program provides: `fence_watchdog`, or the adapter for a plugin of cluster-glue.
+pub fn find_built_in(agent: &str) -> Option<Agent> {
+    let arguments = match agent {
+        WATCHDOG => vec![WATCHDOG.to_owned()],
+        _ if agent == SBD_PLUGIN || is_plugin(agent) => {
+            vec!["fence_legacy".to_owned(), agent.to_owned()]
+        }
+        _ => return None,
+    };
+    Some(Agent { path: std::env::current_exe().ok()?, arguments })
+}
+
+/// A plugin is a script such as `external/ipmi`, or a library such as `apcmaster`.
+fn is_plugin(agent: &str) -> bool {
+    let file = if agent.contains('/') { agent.to_owned() } else { format!("stonith2/{agent}.so") };
+    let is_below = !agent.starts_with('/') && !agent.contains("..");
+    is_below
+        && PLUGIN_DIRECTORIES.iter().any(|directory| Path::new(directory).join(&file).is_file())
+}
+
+/// Returns the remedy for a plugin of cluster-glue that is not installed.
+pub fn plugin_remedy(plugin: &str) -> String {
+    let agent = match plugin {
+        "external/ipmi" => "fence_ipmilan",
+        "external/libvirt" => "fence_virsh",
+        "external/vcenter" => "fence_vmware_rest",
+        "external/riloe" => "fence_ilo",
+        _ => "AGENT",
+    };
+    format!(
+        "install cluster-glue, or replace the device: pcs stonith create NAME {agent} OPTION=VALUE..."
+    )
+}
+
+/// Returns sbd's settings, from which agents such as `fence_sbd` take `SBD_DEVICE`.
+fn sbd_variables(paths: &Paths) -> Vec<(String, String)> {
+    let files = paths.settings("sbd");
+    let text = files.iter().find_map(|path| std::fs::read_to_string(path).ok()).unwrap_or_default();
+    let all = crate::pacemaker::assignments(&text).filter(|(_, name, _)| name.starts_with("SBD_"));
+    all.map(|(_, name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
 /// Most agents are Python programs. What Python thinks of their code is for their authors, and would be taken
@@ -84,15 +150,16 @@ pub const QUIET_PYTHON: (&str, &str) = ("PYTHONWARNINGS", "ignore");
 ///
 /// # Errors
 /// A parameter has a line break.
-pub fn program(file: PathBuf, parameters: &Parameters) -> Result<Program, String> {
+pub fn program(agent: Agent, parameters: &Parameters) -> Result<Program, String> {
     let mut environment = agent_environment();
+    environment.extend(sbd_variables(&Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE))));
     // without it agents give up after times of their own
     environment.insert("PCMK_service".to_owned(), "pacemaker-fenced".to_owned());
     let (name, value) = QUIET_PYTHON;
     environment.insert(name.to_owned(), value.to_owned());
     Ok(Program {
-        path: file,
-        arguments: Vec::new(),
+        path: agent.path,
+        arguments: agent.arguments,
         environment: environment.into_iter().collect(),
         stdin: model::fence_agent::input(&parameters.all)?.into_bytes(),
     })
@@ -147,9 +214,16 @@ mod tests {
 
     #[test]
     fn only_names_of_agents_are_looked_for() {
-        for name in ["", "../bin/sh", ".x"] {
+        for name in ["", "../bin/sh", ".x", "/bin/sh", "external/..", "a/b/c"] {
             assert!(find(name).unwrap_err().contains("no name"), "{name}");
         }
         assert!(find("fence_that_is_not_there").unwrap_err().contains("not installed"));
+    }
+
+    #[test]
+    fn the_agents_of_pacemakers_package_are_built_in_and_a_missing_plugin_names_its_remedy() {
+        assert_eq!(find("fence_watchdog").unwrap().arguments, ["fence_watchdog"]);
+        assert_eq!(find("external/sbd").unwrap().arguments, ["fence_legacy", "external/sbd"]);
+        assert!(find("external/not-there").unwrap_err().contains("pcs stonith create"));
     }
 }

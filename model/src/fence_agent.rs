@@ -2,6 +2,12 @@
 
 use std::collections::BTreeMap;
 
+/// The agent of a device that fences nobody itself. Its host list names the nodes whose watchdogs count.
+pub const WATCHDOG: &str = "fence_watchdog";
+
+/// The plugin of cluster-glue that writes to sbd's disks.
+pub const SBD_PLUGIN: &str = "external/sbd";
+
 /// Returns the parameters of a device that its agent may see. Those of `pcmk_…` are for the fencer,
 /// and what is to be done is its decision.
 pub fn own_parameters(device: &BTreeMap<String, String>) -> Vec<(String, String)> {

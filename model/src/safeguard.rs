@@ -31,6 +31,8 @@ pub enum Safeguard {
     PausedNodeListens,
     /// A restarted executor remembers the highest authority that it has seen.
     StoredAuthority,
+    /// The tie breaker of a pair passes to the node that stays when the other one leaves in order.
+    TieBreakerHandover,
 }
 
 impl Safeguard {

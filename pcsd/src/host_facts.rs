@@ -23,5 +23,6 @@ pub(crate) fn look(paths: &Paths, agents: &str) -> HostFacts {
         time_ms: i64::try_from(since.as_millis()).unwrap_or(i64::MAX),
         free_percent,
         missing_agents: missing.map(str::to_owned).collect(),
+        sbd: crate::sbd_state::facts(paths),
     }
 }

@@ -139,7 +139,10 @@ fn votes(info: &LiveInfo, conf: &Conf) -> QuorumState {
             (node.name.clone(), votes)
         })
         .collect();
-    QuorumState { quorate: info.quorate, quorum, local: Some(info.local_node.clone()), members }
+    let takes_tie_breaker =
+        conf.quorum.auto_tie_breaker.is_some() && conf.nodes.len() == 2 && expected == 2;
+    let local = Some(info.local_node.clone());
+    QuorumState { quorate: info.quorate, quorum, local, members, takes_tie_breaker }
 }
 
 /// Lets the running membership read corosync.conf again, on this host or on `all`; an empty answer when nothing runs.

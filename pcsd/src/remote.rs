@@ -266,9 +266,8 @@ impl Remote {
             },
             Request::SetBoothConfig => reply(self.set_booth(form).await),
             Request::CheckSbd => match self.services.sbd(&self.paths).await {
-                Ok(service) => {
-                    sbd_state::state(service, form).map_or_else(refused, |state| json(&state))
-                }
+                Ok(service) => sbd_state::state(&self.paths, service, form)
+                    .map_or_else(refused, |state| json(&state)),
                 Err(reason) => refused(reason),
             },
             Request::GetSbdConfig => reply(sbd_state::settings(&self.paths)),

@@ -3,17 +3,18 @@
 use std::path::Path;
 
 use model::Paths;
-use pcs::cluster::sbd_settings::{DiskState, SbdService, SbdState, WatchdogState};
+use pcs::cluster::sbd_settings::{DiskState, SbdFacts, SbdService, SbdState, WatchdogState};
 
 use crate::form::Form;
 use crate::store::{self, PUBLIC};
 
 /// Looks at what the daemon is to use: a watchdog and disks.
-pub(crate) fn state(sbd: SbdService, form: &Form) -> Result<SbdState, String> {
+pub(crate) fn state(paths: &Paths, sbd: SbdService, form: &Form) -> Result<SbdState, String> {
     let watchdog = Some(form.get("watchdog")).filter(|path| !path.is_empty()).map(|path| {
         let (exist, is_supported) =
             (Path::new(path).exists(), sbd::watchdog::is_one(path.as_ref()));
-        WatchdogState { path: path.to_owned(), exist, is_supported }
+        let nowayout = sbd::watchdog::is_nowayout(paths, path.as_ref());
+        WatchdogState { path: path.to_owned(), exist, is_supported, nowayout }
     });
     let disks = Some(form.get("device_list")).filter(|text| !text.is_empty()).unwrap_or("[]");
     let disks: Vec<String> = serde_json::from_str(disks)
@@ -24,6 +25,18 @@ pub(crate) fn state(sbd: SbdService, form: &Form) -> Result<SbdState, String> {
         path,
     };
     Ok(SbdState { sbd, watchdog, device_list: disks.into_iter().map(disk).collect() })
+}
+
+/// Returns the facts about the daemon, if it runs.
+pub(crate) fn facts(paths: &Paths) -> Option<SbdFacts> {
+    sbd::process_id(paths)?;
+    let settings = sbd::settings::Settings::of_host(paths, &sbd::Options::default()).ok()?;
+    let nowayout = settings.watchdog.filter(|path| sbd::watchdog::is_nowayout(paths, path));
+    Some(SbdFacts {
+        has_disks: !settings.disks.is_empty(),
+        nowayout_watchdog: nowayout.map(|path| path.display().to_string()),
+        ignored: settings.ignored,
+    })
 }
 
 /// Returns the daemon's settings.
@@ -64,7 +77,9 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         let path = file.path().display().to_string();
         let text = format!("watchdog=/nowhere&device_list=[\"{path}\",\"/nowhere\"]");
-        let state = state(SbdService::default(), &Form::parse("", text.as_bytes())).unwrap();
+        let state =
+            state(&Paths::default(), SbdService::default(), &Form::parse("", text.as_bytes()))
+                .unwrap();
         let watchdog = state.watchdog.unwrap();
         assert_eq!((watchdog.exist, watchdog.is_supported), (false, false));
         let disks = state.device_list.iter().map(|disk| (disk.exist, disk.block_device));

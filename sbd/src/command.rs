@@ -9,7 +9,7 @@ use model::Paths;
 use crate::disk::{Disk, DiskError};
 use crate::layout::{Header, Message, SLOTS, Timeouts};
 use crate::options::Options;
-use crate::settings::Settings;
+use crate::settings::{Mailboxes, Settings};
 use crate::table::{self, Allocated, Slot};
 
 const HELP: &str = "\
@@ -35,19 +35,27 @@ Without -d it uses the disks that SBD_DEVICE names in /etc/default/sbd.
 /// How often a ping looks for its answer.
 const PING_PAUSE: Duration = Duration::from_millis(100);
 
+/// The exit status of a daemon that fails while other nodes rely on it. `sbd.service` restarts it, but not after
+/// status 1.
+const RESTART_STATUS: i32 = 75;
+
 /// Runs `sbd`; returns its exit status.
 pub fn run(arguments: &[String]) -> i32 {
-    match try_run(arguments) {
+    let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
+    let options = Options::read(arguments);
+    let is_daemon = options.as_ref().is_ok_and(|options| options.words == ["watch"]);
+    match options.and_then(|options| try_run(&paths, &options)) {
         Ok(()) => 0,
         Err(text) => {
             complain(&format!("{text}\nsbd failed; please check the logs."));
-            1
+            let is_supervised = std::env::var_os(exec::notify::SOCKET_VARIABLE).is_some();
+            let must_restart = is_daemon && is_supervised && crate::report::is_relied_on(&paths);
+            if must_restart { RESTART_STATUS } else { 1 }
         }
     }
 }
 
-fn try_run(arguments: &[String]) -> Result<(), String> {
-    let options = Options::read(arguments)?;
+fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
     let words: Vec<&str> = options.words.iter().map(String::as_str).collect();
     if options.help {
         say(HELP.trim_end());
@@ -57,15 +65,19 @@ fn try_run(arguments: &[String]) -> Result<(), String> {
         say(crate::watchdog::describe(&crate::watchdog::all()).trim_end());
         return Ok(());
     }
-    let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-    let settings = Settings::of_host(&paths, &options)?;
     if words == ["test-watchdog"] {
-        let path = settings.watchdog.ok_or("no watchdog is configured")?;
-        return test_watchdog(&path);
+        let path =
+            Settings::of_host(paths, options)?.watchdog.ok_or("no watchdog is configured")?;
+        return test_watchdog(paths, &path);
     }
     if words == ["watch"] {
-        return watch(&settings, &paths, options.pid_file);
+        return watch(paths, options);
     }
+    if words == [crate::feeder::COMMAND] {
+        let Err(error) = crate::feeder::run();
+        return Err(format!("cannot feed the watchdog: {error}"));
+    }
+    let settings = Mailboxes::of_host(paths, options)?;
     if settings.disks.is_empty() {
         let text = "no disk is named; use -d DISK, or set SBD_DEVICE in /etc/default/sbd";
         return Err(text.to_owned());
@@ -107,7 +119,7 @@ fn try_run(arguments: &[String]) -> Result<(), String> {
         ["message", node, message] => {
             let node = if node == "LOCAL" { &settings.node } else { node };
             let message = message.parse()?;
-            crate::report::check_guarded(&paths, node, message)?;
+            crate::report::check_guarded(paths, node, message)?;
             send(&settings.disks, node, message, &settings.node)
         }
         ["ping", node] => {
@@ -119,7 +131,7 @@ fn try_run(arguments: &[String]) -> Result<(), String> {
 }
 
 /// Has a watchdog reset this host, after a question where somebody can answer it.
-fn test_watchdog(path: &Path) -> Result<(), String> {
+fn test_watchdog(paths: &Paths, path: &Path) -> Result<(), String> {
     use std::io::IsTerminal as _;
     complain(&format!("{} will reset this host without stopping anything first.", path.display()));
     if std::io::stdin().is_terminal() {
@@ -130,17 +142,17 @@ fn test_watchdog(path: &Path) -> Result<(), String> {
             return Err("nothing was done".to_owned());
         }
     }
-    Err(crate::watchdog::test(path))
+    Err(crate::watchdog::test(paths, path))
 }
 
 /// Watches the mailboxes until told to end.
-fn watch(settings: &Settings, paths: &Paths, pid_file: Option<PathBuf>) -> Result<(), String> {
+fn watch(paths: &Paths, options: &Options) -> Result<(), String> {
     exec::daemon::begin(c"sbd");
     // before the log has threads: one that does not block the signal would end the daemon, and its watchdog would stay on
     let signals = crate::watch::block_signals()?;
     let host = exec::pacemaker::Settings::of_this_process(paths);
     let _log = exec::log::start(&exec::log::Setup::shared("sbd", &["sbd"], &host, paths));
-    let ended = crate::watch::run(settings, paths, pid_file, signals);
+    let ended = crate::watch::run(paths, options, signals);
     ended.inspect_err(|error| {
         tracing::error!("{error}");
         exec::notify::failed(error);

@@ -22,6 +22,9 @@ const POWER_OFF_SECONDS: u32 = 3;
 /// Where the kernel takes the commands of the SysRq key.
 const TRIGGER: &str = "/proc/sysrq-trigger";
 
+/// Contains 1 if a crash kernel is loaded.
+const CRASH_KERNEL: &str = "/sys/kernel/kexec_crash_loaded";
+
 /// The first process namespace. The kernel never gives its number to another one.
 const FIRST_NAMESPACE: &str = "pid:[4026531836]";
 
@@ -32,6 +35,8 @@ enum Way {
     Reset,
     /// The kernel shuts the devices down, which may hang, and switches the machine off.
     PowerOff,
+    /// The kernel panics at once, and the crash kernel saves a dump.
+    Crash,
     /// The system call. Drivers hear of it first, and many stop their watchdogs then. Devices are shut
     /// down next, while processes go on. In a process namespace of its own (a container, a host of the
     /// lab) it ends at once all that is in there, and nothing else.
@@ -41,13 +46,20 @@ enum Way {
 /// Returns how many seconds longer than a reset such an end may take.
 pub(crate) fn delay_seconds(ending: Ending) -> u32 {
     match ending {
-        Ending::Reboot => 0,
+        Ending::Reboot | Ending::Crashdump => 0,
         Ending::Off => POWER_OFF_SECONDS,
     }
 }
 
+/// Returns `true` if a panic would save a dump. Otherwise the host would only hang.
+pub(crate) fn has_crash_kernel() -> bool {
+    fs::read_to_string(CRASH_KERNEL).is_ok_and(|text| text.trim() == "1")
+}
+
 /// Ends the host without stopping anything first. Returns only if the kernel does not do it.
 pub(crate) fn end_host(ending: Ending, flush: bool) -> io::Error {
+    let cannot_dump = ending == Ending::Crashdump && !has_crash_kernel();
+    let ending = if cannot_dump { Ending::Reboot } else { ending };
     if flush {
         let (send, receive) = mpsc::channel();
         let flushing = thread::Builder::new().name("sbd-flush".to_owned()).spawn(move || {
@@ -80,6 +92,7 @@ fn ways(ending: Ending, has_own_machine: bool) -> &'static [Way] {
     match ending {
         _ if !has_own_machine => &[Way::Call],
         Ending::Reboot => &[Way::Reset, Way::Call],
+        Ending::Crashdump => &[Way::Crash, Way::Reset, Way::Call],
         Ending::Off => &[Way::PowerOff, Way::Reset, Way::Call],
     }
 }
@@ -87,6 +100,7 @@ fn ways(ending: Ending, has_own_machine: bool) -> &'static [Way] {
 fn go(way: Way, ending: Ending) -> io::Result<()> {
     match way {
         Way::Reset => tell_kernel(b"b"),
+        Way::Crash => tell_kernel(b"c"),
         Way::PowerOff => {
             tell_kernel(b"o")?;
             // it only begins with it
@@ -95,7 +109,7 @@ fn go(way: Way, ending: Ending) -> io::Result<()> {
         }
         Way::Call => {
             let command = match ending {
-                Ending::Reboot => RebootCommand::Restart,
+                Ending::Reboot | Ending::Crashdump => RebootCommand::Restart,
                 Ending::Off => RebootCommand::PowerOff,
             };
             Ok(reboot(command)?)
@@ -119,6 +133,7 @@ mod tests {
     #[test]
     fn a_host_is_reset_before_the_kernel_can_stop_its_watchdog() {
         assert_eq!(ways(Ending::Reboot, true), [Way::Reset, Way::Call]);
+        assert_eq!(ways(Ending::Crashdump, true), [Way::Crash, Way::Reset, Way::Call]);
         assert_eq!(ways(Ending::Off, true), [Way::PowerOff, Way::Reset, Way::Call]);
     }
 
@@ -131,6 +146,7 @@ mod tests {
             let has_own = has_own_machine(Path::new(namespace), is_test);
             assert!(!has_own, "{namespace}");
             assert_eq!(ways(Ending::Reboot, has_own), [Way::Call]);
+            assert_eq!(ways(Ending::Crashdump, has_own), [Way::Call]);
             assert_eq!(ways(Ending::Off, has_own), [Way::Call]);
         }
     }

@@ -10,11 +10,14 @@ pub mod command;
 pub mod core;
 pub mod disk;
 mod ending;
+mod feeder;
 pub mod layout;
 mod options;
+mod pid_file;
 pub mod report;
 pub mod settings;
 pub mod table;
+pub mod unit;
 mod watch;
 pub mod watchdog;
 

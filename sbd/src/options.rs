@@ -7,10 +7,12 @@ use crate::layout::TimeoutOptions;
 /// More disks are not watched.
 pub(crate) const DISKS_MAX: usize = 3;
 
-/// Options that sbd has and that need nothing here: each thread has the priority it needs, and what
-/// the daemon waits for comes from the disk.
-const FLAGS_WITHOUT_EFFECT: &str = "RWTZPzcv";
-const VALUES_WITHOUT_EFFECT: &str = "5CIstFm";
+/// Options that only change what sbd logs, or ask for what it always does.
+const HARMLESS_FLAGS: &str = "vD";
+
+/// Options of the original that this sbd accepts and does not obey.
+const IGNORED_FLAGS: &str = "RTZzc";
+const IGNORED_VALUES: &str = "5CItFm";
 
 /// What was asked for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,6 +24,10 @@ pub struct Options {
     /// Settings of the daemon that go before those of the file, by the names they have there.
     pub settings: Vec<(&'static str, String)>,
     pub pid_file: Option<PathBuf>,
+    /// Seconds that the daemon waits for its disks at start.
+    pub start_timeout: Option<u32>,
+    /// The letters of the options that have no effect.
+    pub ignored: Vec<char>,
     pub help: bool,
     /// The command and what follows it.
     pub words: Vec<String>,
@@ -46,9 +52,7 @@ impl Options {
             };
             let mut letters = letters.chars();
             while let Some(letter) = letters.next() {
-                if letter == 'h' {
-                    options.help = true;
-                } else if !FLAGS_WITHOUT_EFFECT.contains(letter) {
+                if !options.set_flag(letter) {
                     let value = Some(letters.as_str().to_owned()).filter(|value| !value.is_empty());
                     let value = value.or_else(|| rest.next().cloned());
                     let value = value.ok_or_else(|| format!("-{letter} needs a value"))?;
@@ -58,6 +62,24 @@ impl Options {
             }
         }
         Ok(options)
+    }
+
+    /// Takes an option without a value. Returns `false` if the letter is no such option.
+    fn set_flag(&mut self, letter: char) -> bool {
+        match letter {
+            'h' => self.help = true,
+            'P' => self.toggle("SBD_PACEMAKER"),
+            'W' => self.toggle("SBD_WATCHDOG"),
+            _ if IGNORED_FLAGS.contains(letter) => self.ignored.push(letter),
+            _ => return HARMLESS_FLAGS.contains(letter),
+        }
+        true
+    }
+
+    /// Enables a setting if its flag is given once, and disables it if the flag is given twice.
+    fn toggle(&mut self, setting: &'static str) {
+        let given = self.settings.iter().filter(|(name, _)| *name == setting).count();
+        self.settings.push((setting, given.is_multiple_of(2).to_string()));
     }
 
     fn set(&mut self, letter: char, value: String) -> Result<(), String> {
@@ -81,11 +103,12 @@ impl Options {
                 let mode = if value == "0" { "always" } else { "clean" };
                 self.settings.push(("SBD_STARTMODE", mode.to_owned()));
             }
+            's' => self.start_timeout = Some(if value == "0" { 0 } else { seconds()? }),
             '1' => self.timeouts.watchdog = Some(seconds()?),
             '2' => self.timeouts.allocate = Some(seconds()?),
             '3' => self.timeouts.interval = Some(seconds()?),
             '4' => self.timeouts.msgwait = Some(seconds()?),
-            _ if VALUES_WITHOUT_EFFECT.contains(letter) => {}
+            _ if IGNORED_VALUES.contains(letter) => self.ignored.push(letter),
             _ => return Err(format!("-{letter} is no option; 'sbd -h' lists them")),
         }
         Ok(())

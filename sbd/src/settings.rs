@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use model::Paths;
+use model::{Interval, Paths};
 
 use crate::options::{DISKS_MAX, Options};
 
@@ -16,11 +16,19 @@ const NO_WATCHDOG: &str = "/dev/null";
 /// In seconds, where neither a disk nor the settings say it.
 const WATCHDOG_TIMEOUT: u32 = 5;
 
+/// Seconds that the daemon waits for its disks at start, unless `-s` is given.
+const START_TIMEOUT: u32 = 120;
+
+/// Settings that need no code: the node daemon always starts after sbd.
+const ALWAYS_OBEYED: [&str; 1] = ["SBD_SYNC_RESOURCE_STARTUP"];
+
 /// How a host ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
     Reboot,
     Off,
+    /// A kernel panic, after which the crash kernel saves a dump. Without a crash kernel the host is reset.
+    Crashdump,
 }
 
 /// What a node does that has lost its disks or its cluster.
@@ -40,7 +48,14 @@ pub enum Delay {
     Seconds(u32),
 }
 
-/// What the settings say.
+/// The settings that commands need: the disks, and this node's name on them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mailboxes {
+    pub disks: Vec<PathBuf>,
+    pub node: String,
+}
+
+/// The settings of the daemon.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
     pub disks: Vec<PathBuf>,
@@ -54,79 +69,195 @@ pub struct Settings {
     /// A node that was fenced starts again only after its mailbox was cleared.
     pub starts_clean: bool,
     pub delay: Delay,
+    /// A node that has lost its disks keeps running while it has quorum (`SBD_PACEMAKER`).
+    pub survives_with_quorum: bool,
+    /// Seconds that the daemon waits for its disks at start.
+    pub start_timeout: u32,
+    pub pid_file: Option<PathBuf>,
+    /// The settings and options that have no effect, as they are written.
+    pub ignored: Vec<String>,
+}
+
+/// Returns the text of this host's file. It is empty if there is no file.
+pub(crate) fn host_text(paths: &Paths) -> String {
+    let files = paths.settings("sbd");
+    files.iter().find_map(|path| std::fs::read_to_string(path).ok()).unwrap_or_default()
+}
+
+/// Returns this host's name.
+pub(crate) fn host_name() -> String {
+    nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// The variables of the file. Each is removed when it is read, so that the unknown ones remain.
+struct Variables<'a>(BTreeMap<&'a str, &'a str>);
+
+impl<'a> Variables<'a> {
+    fn of(text: &'a str) -> Self {
+        Self(exec::pacemaker::assignments(text).map(|(_, name, value)| (name, value)).collect())
+    }
+
+    fn take(&mut self, name: &str) -> Option<&'a str> {
+        self.0.remove(name).map(str::trim).filter(|value| !value.is_empty())
+    }
+
+    /// Reads a boolean whose default is true.
+    fn take_switch(&mut self, name: &str) -> Result<bool, String> {
+        let Some(text) = self.take(name) else { return Ok(true) };
+        model::read_boolean(text).ok_or_else(|| format!("{name}={text} is neither yes nor no"))
+    }
+
+    fn take_options(&mut self) -> Result<Options, String> {
+        let words = self.take("SBD_OPTS").unwrap_or_default().split_whitespace();
+        Options::read(&words.map(str::to_owned).collect::<Vec<_>>())
+            .map_err(|error| format!("SBD_OPTS is wrong: {error}"))
+    }
+
+    /// `options` is the command line, and `stored` is `SBD_OPTS`.
+    fn take_mailboxes(
+        &mut self,
+        host: &str,
+        options: &Options,
+        stored: &Options,
+    ) -> Result<Mailboxes, String> {
+        let named = self.take("SBD_DEVICE").unwrap_or_default();
+        let mut disks = options.disks.clone();
+        if disks.is_empty() {
+            let named = named.split(';').map(str::trim).filter(|disk| !disk.is_empty());
+            for disk in named.map(PathBuf::from).chain(stored.disks.iter().cloned()) {
+                if !disks.contains(&disk) {
+                    disks.push(disk);
+                }
+            }
+        }
+        if disks.len() > DISKS_MAX {
+            return Err(format!("SBD_DEVICE names more than {DISKS_MAX} disks"));
+        }
+        let node = options.node.as_deref().or(stored.node.as_deref()).unwrap_or(host);
+        Ok(Mailboxes { disks, node: node.to_owned() })
+    }
+
+    /// Returns the remaining settings that have no effect.
+    fn ignored(mut self) -> impl Iterator<Item = String> {
+        // sbd stays in its cgroup, which is what "no" asks for and "auto" allows.
+        let stays = |name: &str, value: &str| {
+            name == "SBD_MOVE_TO_ROOT_CGROUP" && !model::is_true(value.trim())
+        };
+        self.0.retain(|name, value| {
+            name.starts_with("SBD_")
+                && !value.trim().is_empty()
+                && !ALWAYS_OBEYED.contains(name)
+                && !stays(name, value)
+        });
+        self.0.into_iter().map(|(name, value)| format!("{name}={value}"))
+    }
+}
+
+impl Mailboxes {
+    /// Reads them from this host's file and the command line. A mistake in a setting of the daemon is no error
+    /// here: it must not prevent a fencing.
+    ///
+    /// # Errors
+    /// There are too many disks.
+    pub fn of_host(paths: &Paths, options: &Options) -> Result<Self, String> {
+        Self::read(&host_text(paths), &host_name(), options)
+    }
+
+    fn read(text: &str, host: &str, options: &Options) -> Result<Self, String> {
+        let mut variables = Variables::of(text);
+        let stored = variables.take_options().unwrap_or_default();
+        variables.take_mailboxes(host, options, &stored)
+    }
 }
 
 impl Settings {
-    /// Reads the file, and what the command line puts before it.
+    /// Reads this host's file and the command line.
     ///
     /// # Errors
     /// Which setting is wrong.
     pub fn of_host(paths: &Paths, options: &Options) -> Result<Self, String> {
-        let text = paths.settings("sbd").iter().find_map(|path| std::fs::read_to_string(path).ok());
-        let node = nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned();
-        Self::read(&text.unwrap_or_default(), &node, options)
+        Self::read(&host_text(paths), &host_name(), options)
     }
 
-    /// Reads the text of the file.
+    /// Reads the text of the file. The command line overrides `SBD_OPTS`, which overrides the other variables.
     ///
     /// # Errors
     /// Which setting is wrong.
     pub fn read(text: &str, host: &str, options: &Options) -> Result<Self, String> {
-        let written = exec::pacemaker::assignments(text).map(|(_, name, value)| (name, value));
-        let mut values: BTreeMap<&str, &str> = written.collect();
-        values.extend(options.settings.iter().map(|(name, value)| (*name, value.as_str())));
-        let value = |name: &str| {
-            values.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
-        };
-        let more = value("SBD_OPTS").unwrap_or_default().split_whitespace().map(str::to_owned);
-        let more = Options::read(&more.collect::<Vec<_>>())
-            .map_err(|error| format!("SBD_OPTS is wrong: {error}"))?;
-        let mut disks = options.disks.clone();
-        if disks.is_empty() {
-            let named = value("SBD_DEVICE").unwrap_or_default();
-            let named = named.split(';').map(str::trim).filter(|disk| !disk.is_empty());
-            disks = named.map(PathBuf::from).collect();
-            if disks.len() > DISKS_MAX {
-                return Err(format!("SBD_DEVICE names more than {DISKS_MAX} disks"));
-            }
+        let mut file = Variables::of(text);
+        let stored = file.take_options()?;
+        let mut variables = Variables(file.0);
+        let overrides = stored.settings.iter().chain(&options.settings);
+        variables.0.extend(overrides.map(|(name, value)| (*name, value.as_str())));
+        let Mailboxes { disks, node } = variables.take_mailboxes(host, options, &stored)?;
+        let timeout = variables.take("SBD_WATCHDOG_TIMEOUT").map(watchdog_timeout).transpose()?;
+        let timeout = options.timeouts.watchdog.or(stored.timeouts.watchdog).or(timeout);
+        let device = variables.take("SBD_WATCHDOG_DEV").unwrap_or(WATCHDOG);
+        let has_watchdog = variables.take_switch("SBD_WATCHDOG")? && device != NO_WATCHDOG;
+        let uses_quorum = variables.take_switch("SBD_PACEMAKER")?;
+        let letters = stored.ignored.iter().chain(&options.ignored);
+        let mut ignored: Vec<String> = letters.map(|letter| format!("-{letter}")).collect();
+        if !uses_quorum && disks.is_empty() {
+            // without disks, only quorum can tell whether this node may run
+            ignored.push("SBD_PACEMAKER=no".to_owned());
         }
-        let watchdog_timeout = match value("SBD_WATCHDOG_TIMEOUT") {
-            None => WATCHDOG_TIMEOUT,
-            Some(text) => text
-                .parse()
-                .ok()
-                .filter(|seconds| *seconds > 0)
-                .ok_or_else(|| format!("SBD_WATCHDOG_TIMEOUT={text} is no number of seconds"))?,
+        let starts_clean = match variables.take("SBD_STARTMODE") {
+            None | Some("always") => false,
+            Some("clean") => true,
+            Some(other) => {
+                ignored.push(format!("SBD_STARTMODE={other}"));
+                false
+            }
         };
-        let delay = match value("SBD_DELAY_START") {
-            None | Some("no" | "false" | "off" | "0") => Delay::None,
-            Some("yes" | "true" | "on" | "1") => Delay::Safe,
-            Some(text) => Delay::Seconds(
-                text.parse().map_err(|_| format!("SBD_DELAY_START={text} is no time"))?,
-            ),
-        };
-        let node = options.node.clone().or(more.node).unwrap_or_else(|| host.to_owned());
-        let watchdog = value("SBD_WATCHDOG_DEV").unwrap_or(WATCHDOG);
+        let action = timeout_action(variables.take("SBD_TIMEOUT_ACTION").unwrap_or_default())?;
+        let delay = variables.take("SBD_DELAY_START").map_or(Ok(Delay::None), delay)?;
+        ignored.extend(variables.ignored());
         Ok(Self {
+            survives_with_quorum: uses_quorum || disks.is_empty(),
             disks,
             node,
-            watchdog: Some(watchdog.into()).filter(|_| watchdog != NO_WATCHDOG),
-            watchdog_timeout,
-            timeout_action: timeout_action(value("SBD_TIMEOUT_ACTION").unwrap_or_default())?,
-            starts_clean: value("SBD_STARTMODE") == Some("clean"),
+            watchdog: has_watchdog.then(|| device.into()),
+            watchdog_timeout: timeout.unwrap_or(WATCHDOG_TIMEOUT),
+            timeout_action: action,
+            starts_clean,
             delay,
+            start_timeout: options.start_timeout.or(stored.start_timeout).unwrap_or(START_TIMEOUT),
+            pid_file: options.pid_file.clone().or_else(|| stored.pid_file.clone()),
+            ignored,
         })
     }
 }
 
-/// Reads what is done at the end of the time; a crash dump needs nothing but a host that ends.
+/// Reads a time such as `15`, `15s` or `2min`, in whole seconds.
+fn seconds(text: &str) -> Option<u32> {
+    let Interval(ms) = text.parse().ok()?;
+    u32::try_from(ms / 1_000).ok()
+}
+
+fn watchdog_timeout(text: &str) -> Result<u32, String> {
+    seconds(text)
+        .filter(|seconds| *seconds > 0)
+        .ok_or_else(|| format!("SBD_WATCHDOG_TIMEOUT={text} is no time of at least one second"))
+}
+
+fn delay(text: &str) -> Result<Delay, String> {
+    match model::read_boolean(text) {
+        Some(true) => Ok(Delay::Safe),
+        Some(false) => Ok(Delay::None),
+        None => seconds(text)
+            .map(Delay::Seconds)
+            .ok_or_else(|| format!("SBD_DELAY_START={text} is neither yes, no nor a time")),
+    }
+}
+
 fn timeout_action(text: &str) -> Result<TimeoutAction, String> {
     let mut action = TimeoutAction { ending: Ending::Reboot, flush: true };
     for word in text.split(',').map(str::trim).filter(|word| !word.is_empty()) {
         match word {
             "flush" => action.flush = true,
             "noflush" => action.flush = false,
-            "reboot" | "crashdump" => action.ending = Ending::Reboot,
+            "reboot" => action.ending = Ending::Reboot,
+            "crashdump" => action.ending = Ending::Crashdump,
             "off" => action.ending = Ending::Off,
             _ => return Err(format!("SBD_TIMEOUT_ACTION={text}: `{word}` has no meaning there")),
         }
@@ -136,8 +267,12 @@ fn timeout_action(text: &str) -> Result<TimeoutAction, String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Delay, Ending, Settings, TimeoutAction};
+    use super::{Delay, Ending, Mailboxes, Settings, TimeoutAction};
     use crate::options::Options;
+
+    fn read(text: &str) -> Settings {
+        Settings::read(text, "host", &Options::default()).expect(text)
+    }
 
     #[test]
     fn the_file_that_pcs_writes_is_read() {
@@ -154,6 +289,10 @@ mod tests {
             timeout_action: TimeoutAction { ending: Ending::Off, flush: false },
             starts_clean: true,
             delay: Delay::None,
+            survives_with_quorum: true,
+            start_timeout: 120,
+            pid_file: None,
+            ignored: Vec::new(),
         };
         assert_eq!(settings, expected);
     }
@@ -173,5 +312,65 @@ mod tests {
             let error = Settings::read(line, "host", &Options::default()).expect_err(line);
             assert!(error.contains(name), "{error}");
         }
+    }
+
+    #[test]
+    fn times_have_units_and_booleans_have_all_their_spellings() {
+        assert_eq!(read("SBD_WATCHDOG_TIMEOUT=15s").watchdog_timeout, 15);
+        for (text, delay) in [
+            ("2min", Delay::Seconds(120)),
+            ("30", Delay::Seconds(30)),
+            ("Yes", Delay::Safe),
+            ("y", Delay::Safe),
+            ("1", Delay::Safe),
+            ("N", Delay::None),
+        ] {
+            assert_eq!(read(&format!("SBD_DELAY_START={text}")).delay, delay, "{text}");
+        }
+    }
+
+    #[test]
+    fn sbd_opts_overrides_the_variables_and_the_command_line_overrides_both() {
+        let text = "SBD_DEVICE=/dev/a\nSBD_WATCHDOG_DEV=/dev/watchdog0\nSBD_WATCHDOG_TIMEOUT=7\n\
+                    SBD_OPTS='-D -w /dev/watchdog1 -S 1 -d /dev/b -d /dev/a -r crashdump -1 9 -s 30'";
+        let settings = read(text);
+        assert_eq!(settings.watchdog, Some("/dev/watchdog1".into()));
+        assert_eq!(settings.disks, ["/dev/a", "/dev/b"].map(std::path::PathBuf::from));
+        assert_eq!(settings.timeout_action.ending, Ending::Crashdump);
+        assert_eq!((settings.watchdog_timeout, settings.start_timeout), (9, 30));
+        assert!(settings.starts_clean && settings.ignored.is_empty());
+        let options = Options::read(&["-w/dev/watchdog2".to_owned()]).expect("read");
+        let settings = Settings::read(text, "host", &options).expect("read");
+        assert_eq!(settings.watchdog, Some("/dev/watchdog2".into()));
+    }
+
+    #[test]
+    fn the_watchdog_and_the_use_of_quorum_can_be_disabled() {
+        for (line, expected) in [
+            ("SBD_WATCHDOG=no", (false, true)),
+            ("SBD_PACEMAKER=No", (true, false)),
+            ("SBD_OPTS='-W -P'", (true, true)),
+            ("SBD_OPTS='-W -W -PP'", (false, false)),
+        ] {
+            let settings = read(&format!("SBD_DEVICE=/dev/a\n{line}"));
+            let found = (settings.watchdog.is_some(), settings.survives_with_quorum);
+            assert_eq!(found, expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn settings_without_an_effect_are_listed() {
+        let debian = "SBD_MOVE_TO_ROOT_CGROUP=auto\nSBD_SYNC_RESOURCE_STARTUP=yes\nSBD_OPTS=\n";
+        assert_eq!(read(debian).ignored, [""; 0]);
+        let settings = read("SBD_PACEMAKER=no\nSBD_OPTS='-Z -C 240'\nSBD_WATCHDOG_TIMOUT=9");
+        assert_eq!(settings.ignored, ["-Z", "-C", "SBD_PACEMAKER=no", "SBD_WATCHDOG_TIMOUT=9"]);
+        assert!(settings.survives_with_quorum, "there is no disk");
+    }
+
+    #[test]
+    fn a_mistake_in_a_setting_of_the_daemon_does_not_stop_commands() {
+        let text = "SBD_DEVICE=/dev/a\nSBD_WATCHDOG_TIMEOUT=soon\nSBD_OPTS='-x y'";
+        let found = Mailboxes::read(text, "host", &Options::default());
+        assert_eq!(found, Ok(Mailboxes { disks: vec!["/dev/a".into()], node: "host".to_owned() }));
     }
 }

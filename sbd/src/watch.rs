@@ -12,21 +12,21 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::Duration;
 
-use exec::files::{Owner, make_directory};
+use exec::files::{self, Keeping, Owner, make_directory};
 use exec::on_time;
 use model::Paths;
 use nix::sys::signal::{SigSet, Signal};
-use rustix::fs::{FlockOperation, flock};
 
 use crate::command::pause;
 use crate::core::{Effect, Event, Guard};
 use crate::disk::{Disk, DiskError, IsBusy};
-use crate::ending::{delay_seconds, end_host};
+use crate::ending::{delay_seconds, end_host, has_crash_kernel};
 use crate::layout::{Header, Message, Timeouts};
+use crate::options::Options;
 use crate::report::{self, now};
-use crate::settings::{Delay, Settings};
-use crate::table;
+use crate::settings::{self, Delay, Ending, Settings};
 use crate::watchdog::Watchdog;
+use crate::{pid_file, table};
 
 /// Time is told to the core this often.
 const TICK: Duration = Duration::from_millis(100);
@@ -37,9 +37,11 @@ const RETRY: Duration = Duration::from_secs(1);
 /// The longest report of the node daemon.
 const REPORT_MAX: usize = 2_000;
 
-/// Who only looks whether this daemon runs has the file locked for a moment; it is tried so often.
-const LOCK_ATTEMPTS: u32 = 50;
-const LOCK_PAUSE: Duration = Duration::from_millis(20);
+/// The shortest wait for the disks at start: the first start allocates a slot, which takes seconds.
+const START_TIMEOUT_MIN: u32 = 10;
+
+/// A copy of the settings with which the daemon was started, in the run directory.
+const SETTINGS_COPY: &str = "sbd-settings";
 
 /// Where the process id is, for those who look for sbd.
 const PID_FILE: &str = "/run/sbd.pid";
@@ -52,17 +54,23 @@ pub(crate) fn block_signals() -> Result<SigSet, String> {
 }
 
 /// Runs until it is told to end, or until this host ends. All threads of this process must block `signals`.
-pub(crate) fn run(
-    settings: &Settings,
-    paths: &Paths,
-    pid_file: Option<PathBuf>,
-    signals: SigSet,
-) -> Result<(), String> {
+pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(), String> {
+    let text = settings_text(paths);
+    let settings = &Settings::read(&text, &settings::host_name(), options)?;
     check(settings)?;
     let make = |error: std::io::Error| format!("cannot use {}: {error}", paths.run_dir().display());
     make_directory(&paths.run_dir(), 0o755, Owner::Writer).map_err(make)?;
-    let pid_file = pid_file.unwrap_or_else(|| paths.at(PID_FILE));
+    let pid_file = paths.at(PID_FILE);
     let _locked = write_pid(&pid_file)?;
+    // pcsd looks for the usual file, so `-p` names an additional one
+    let additional = settings.pid_file.as_ref().filter(|path| !is_same_file(path, &pid_file));
+    let _additional = additional.map(|path| write_pid(path)).transpose()?;
+    if let Err(error) =
+        files::replace(&paths.run_dir().join(SETTINGS_COPY), text.as_bytes(), Keeping::RUNTIME)
+    {
+        tracing::warn!(%error, "cannot keep a copy of /etc/default/sbd: a restart of sbd reads the file again");
+    }
+    warn_of_ignored(settings);
     if !on_time::lock_memory() {
         tracing::info!("memory may be swapped out: the limit on locked memory does not allow more");
     }
@@ -83,11 +91,44 @@ pub(crate) fn run(
         };
         spawn("sbd-disk", events.clone(), move |events| mailbox.watch(&events))?;
     }
-    tracing::info!(disks = ?settings.disks, watchdog = ?settings.watchdog, "watching as {}", settings.node);
+    tracing::info!("sbd starts for node {} with {}", settings.node, devices(settings));
     let ended = guard(settings, paths, &inputs);
-    // the next one may begin
-    let _removed = fs::remove_file(&pid_file);
+    for path in additional.into_iter().chain([&pid_file]) {
+        // the next one may begin
+        let _removed = fs::remove_file(path);
+    }
     ended
+}
+
+/// Returns the text of the settings. A daemon that restarts after a crash keeps those of its predecessor: with
+/// another watchdog, or a mistake in the file, nobody would feed the watchdog that is armed.
+fn settings_text(paths: &Paths) -> String {
+    let copy = || fs::read_to_string(paths.run_dir().join(SETTINGS_COPY)).ok();
+    report::is_relied_on(paths).then(copy).flatten().unwrap_or_else(|| settings::host_text(paths))
+}
+
+fn is_same_file(path: &Path, other: &Path) -> bool {
+    path.canonicalize().is_ok_and(|path| other.canonicalize().is_ok_and(|other| path == other))
+}
+
+fn warn_of_ignored(settings: &Settings) {
+    if !settings.ignored.is_empty() {
+        let ignored = settings.ignored.join(", ");
+        tracing::warn!("these settings in /etc/default/sbd have no effect: {ignored}");
+    }
+    if settings.timeout_action.ending == Ending::Crashdump && !has_crash_kernel() {
+        tracing::warn!(
+            "SBD_TIMEOUT_ACTION asks for a crash dump, but no crash kernel is loaded: this host would be reset \
+             without a dump. Set up kdump"
+        );
+    }
+}
+
+/// Names the disks and the watchdog.
+fn devices(settings: &Settings) -> String {
+    let disks = settings.disks.iter().map(|path| format!("disk {}", path.display()));
+    let watchdog = settings.watchdog.iter().map(|path| format!("watchdog {}", path.display()));
+    disks.chain(watchdog).collect::<Vec<_>>().join(", ")
 }
 
 /// Refuses settings with which this daemon could do nothing.
@@ -111,32 +152,16 @@ fn write_pid(path: &Path) -> Result<File, String> {
     let mut options = OpenOptions::new();
     let file = options.create(true).truncate(false).write(true).open(path);
     let mut file = file.map_err(refuse)?;
-    if !lock(&file, || pause(LOCK_PAUSE)) {
+    if !pid_file::lock(&file) {
         return Err(format!("sbd runs already: another process has {}", path.display()));
     }
     file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id())).map_err(refuse)?;
     Ok(file)
 }
 
-/// Keeps others from locking a file; false if another daemon does so. `wait` is called between attempts.
-fn lock(file: &File, mut wait: impl FnMut()) -> bool {
-    (0..LOCK_ATTEMPTS).any(|attempt| {
-        if attempt > 0 {
-            wait();
-        }
-        flock(file, FlockOperation::NonBlockingLockExclusive).is_ok()
-    })
-}
-
 /// Returns the process id of the daemon of this host, if it runs.
 pub fn process_id(paths: &Paths) -> Option<i32> {
-    let path = paths.at(PID_FILE);
-    let file = File::open(&path).ok()?;
-    // the daemon holds it for its whole life
-    if flock(&file, FlockOperation::NonBlockingLockShared).is_ok() {
-        return None;
-    }
-    fs::read_to_string(path).ok()?.trim().parse().ok()
+    pid_file::holder(&paths.at(PID_FILE))
 }
 
 fn spawn(
@@ -192,6 +217,16 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
     let resumed = report::is_relied_on(paths).then(now);
     let Settings { watchdog_timeout, timeout_action, .. } = *settings;
     let mut guard = Guard::new(settings.disks.len(), watchdog_timeout, timeout_action, resumed);
+    if !settings.survives_with_quorum {
+        guard.require_disks();
+    }
+    let ready = || exec::notify::ready("watches its disks and its cluster");
+    if resumed.is_some() {
+        // The node daemon may be restarting too. It starts after sbd is ready, and sbd needs its report.
+        ready();
+    }
+    let start_timeout = settings.start_timeout.max(START_TIMEOUT_MIN);
+    let mut start_deadline = resumed.is_none().then(|| now() + u64::from(start_timeout) * 1_000);
     let mut watchdog = None;
     let mut out = Vec::new();
     loop {
@@ -200,12 +235,18 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
             Err(RecvTimeoutError::Timeout) => Event::Tick,
             Err(RecvTimeoutError::Disconnected) => return Err("all threads have ended".to_owned()),
         };
+        if start_deadline.is_some_and(|deadline| now() >= deadline) {
+            return Err(format!(
+                "cannot use enough of the disks in SBD_DEVICE after {start_timeout} s; the log of sbd has the reason"
+            ));
+        }
         guard.handle(now(), event, &mut out);
         for effect in out.drain(..) {
             match effect {
                 Effect::Arm { seconds, is_relied_on } => {
+                    start_deadline = None;
                     watchdog = match &settings.watchdog {
-                        Some(path) => Some(Watchdog::arm(path, seconds, is_relied_on)?),
+                        Some(path) => Some(Watchdog::arm(paths, path, seconds, is_relied_on)?),
                         None => None,
                     };
                     if is_relied_on {
@@ -213,9 +254,8 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                         tell_relied_on(settings, paths, true, watchdog.as_ref());
                     }
                     let disks = settings.disks.clone();
-                    let ready = || exec::notify::ready("watches its disks and its cluster");
                     let safe = move || safe_delay(&disks, seconds);
-                    if when_safe(settings.delay, safe, ready).is_err() {
+                    if resumed.is_none() && when_safe(settings.delay, safe, ready).is_err() {
                         ready();
                     }
                 }
@@ -237,7 +277,7 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                     }
                 }
                 Effect::Stop { why } => {
-                    tracing::info!("sbd ends: {why}");
+                    tracing::info!("sbd stops: {why}");
                     exec::notify::stopping(&why);
                     return watchdog.map_or(Ok(()), Watchdog::give_back);
                 }
@@ -406,9 +446,7 @@ mod tests {
     use std::sync::mpsc;
     use std::time::Duration;
 
-    use rustix::fs::{FlockOperation, flock};
-
-    use super::{Delay, Mailbox, lock, when_safe};
+    use super::{Delay, Mailbox, when_safe};
     use crate::disk::{DiskError, IsBusy};
 
     #[test]
@@ -424,17 +462,6 @@ mod tests {
         let (events, _inputs) = mpsc::channel();
         let Err(error) = mailbox.read_on(&events);
         assert!(matches!(error, DiskError::Silent { .. }), "it was opened: {error}");
-    }
-
-    #[test]
-    fn who_looks_whether_the_daemon_runs_does_not_keep_it_from_starting() {
-        let path = tempfile::NamedTempFile::new().expect("a file");
-        let open = || std::fs::File::open(&path).expect("opened");
-        let (file, looked_at) = (open(), open());
-        flock(&looked_at, FlockOperation::NonBlockingLockShared).expect("locked");
-        assert!(!lock(&file, || ()), "it stays locked");
-        let mut looked_at = Some(looked_at);
-        assert!(lock(&file, || drop(looked_at.take())));
     }
 
     #[test]

@@ -7,9 +7,13 @@ use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use model::Paths;
+use rustix::io::Errno;
 use rustix::ioctl;
 
+use crate::command::pause;
 use crate::disk::FILES_VARIABLE;
+use crate::feeder::Feeder;
 
 /// Where the kernel lists them. Reading there, unlike opening one, begins nothing.
 const CLASS: &str = "/sys/class/watchdog";
@@ -20,11 +24,22 @@ const TEST_SECONDS: u32 = 5;
 /// Sets the time after which a watchdog resets the host, in seconds (`WDIOC_SETTIMEOUT`).
 const SET_TIMEOUT: ioctl::Opcode = ioctl::opcode::read_write::<i32>(b'W', 6);
 
+/// Switches a watchdog on or off (`WDIOC_SETOPTIONS`).
+const SET_OPTIONS: ioctl::Opcode = ioctl::opcode::read::<i32>(b'W', 4);
+
+/// The option that switches it off (`WDIOS_DISABLECARD`).
+const DISABLE: i32 = 1;
+
+/// A feeder that was killed closes the device within these attempts to open it.
+const OPEN_ATTEMPTS: u32 = 100;
+const OPEN_PAUSE: Duration = Duration::from_millis(10);
+
 /// A watchdog that this daemon feeds; dropped without [`Watchdog::give_back`], it resets the host.
 #[derive(Debug)]
 pub(crate) struct Watchdog {
     path: PathBuf,
     device: File,
+    feeder: Feeder,
     /// The time that it really waits. Hardware knows some times only.
     seconds: u32,
 }
@@ -36,17 +51,23 @@ impl Watchdog {
     /// There is none, another program has it, or it would wait for longer: the other nodes count on the end of
     /// this host after `seconds`. One that they rely on already (`is_relied_on`) stays on: the caller tells them
     /// its real time.
-    pub(crate) fn arm(path: &Path, seconds: u32, is_relied_on: bool) -> Result<Self, String> {
-        Self::arm_with(path, seconds, is_relied_on, set_time)
+    pub(crate) fn arm(
+        paths: &Paths,
+        path: &Path,
+        seconds: u32,
+        is_relied_on: bool,
+    ) -> Result<Self, String> {
+        Self::arm_with(paths, path, seconds, is_relied_on, set_time)
     }
 
     fn arm_with(
+        paths: &Paths,
         path: &Path,
         seconds: u32,
         is_relied_on: bool,
         set_time: SetTime,
     ) -> Result<Self, String> {
-        let watchdog = Self::begin(path, seconds, set_time)?;
+        let watchdog = Self::begin(paths, path, seconds, set_time)?;
         let real = watchdog.seconds;
         if real <= seconds {
             return Ok(watchdog);
@@ -72,17 +93,19 @@ impl Watchdog {
     }
 
     /// Begins with a watchdog, whatever time it really waits.
-    fn begin(path: &Path, seconds: u32, set_time: SetTime) -> Result<Self, String> {
+    fn begin(paths: &Paths, path: &Path, seconds: u32, set_time: SetTime) -> Result<Self, String> {
         let refuse = |what: &str, error: io::Error| {
             format!("the watchdog {} {what}: {error}", path.display())
         };
-        let device = OpenOptions::new().write(true).open(path);
-        let mut device = device.map_err(|error| refuse("cannot be used", error))?;
-        match set_time(&device, seconds) {
-            Ok(seconds) => Ok(Self { path: path.to_owned(), device, seconds }),
+        let feeder = Feeder::new(paths, &kernel_name(path));
+        let device = open(path, &feeder).map_err(|error| refuse("cannot be used", error))?;
+        let real = set_time(&device, seconds);
+        let watchdog = Self { path: path.to_owned(), device, feeder, seconds };
+        match real {
+            Ok(seconds) => Ok(Self { seconds, ..watchdog }),
             Err(error) => {
                 // the host must not end because of a wrong setting
-                let _given_back = device.write_all(b"V");
+                let _given_back = watchdog.give_back();
                 Err(refuse(&format!("cannot wait {seconds} s"), error))
             }
         }
@@ -102,14 +125,69 @@ impl Watchdog {
         fed.map_err(|error| format!("the watchdog {} is not fed: {error}", self.path.display()))
     }
 
-    /// Switches it off.
+    /// Switches it off. If it cannot be switched off, a feeder takes it over.
     ///
     /// # Errors
-    /// It cannot be told.
+    /// It stays on, and will reset the host.
     pub(crate) fn give_back(mut self) -> Result<(), String> {
-        let told = self.device.write_all(b"V");
-        told.map_err(|error| format!("the watchdog {} stays on: {error}", self.path.display()))
+        let path = self.path.display();
+        let stays_on =
+            |error| format!("the watchdog {path} stays on and will reset this host: {error}");
+        if !has_nowayout(&self.path) && disable(&self.device) != Err(Errno::BUSY) {
+            return self.device.write_all(b"V").map_err(stays_on);
+        }
+        self.feeder.start(self.device).map_err(stays_on)?;
+        tracing::warn!(
+            "the watchdog {path} cannot be switched off (nowayout): the process sbd-feeder feeds it until sbd \
+             starts again. If that process is killed, this host is reset"
+        );
+        Ok(())
     }
+}
+
+/// Opens a watchdog, and takes it over from its feeder if it has one.
+fn open(path: &Path, feeder: &Feeder) -> io::Result<File> {
+    let open = || OpenOptions::new().write(true).open(path);
+    let retries = if feeder.stop() { OPEN_ATTEMPTS } else { 0 };
+    for _ in 0..retries {
+        match open() {
+            Err(error) if error.kind() == io::ErrorKind::ResourceBusy => pause(OPEN_PAUSE),
+            opened => return opened,
+        }
+    }
+    open()
+}
+
+/// Switches a watchdog off. The kernel answers `EBUSY` for one with `nowayout`; old drivers lack the request.
+fn disable(device: &File) -> rustix::io::Result<()> {
+    let mut option = DISABLE;
+    #[allow(unsafe_code, reason = "rustix has no function for watchdogs")]
+    // SAFETY: this request reads one C int.
+    unsafe {
+        ioctl::ioctl(device, ioctl::Updater::<SET_OPTIONS, i32>::new(&mut option))
+    }
+}
+
+/// Returns the name of a watchdog below [`CLASS`]. `/dev/watchdog` is another name of the first one.
+fn kernel_name(path: &Path) -> String {
+    let real = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    let name = real.file_name().unwrap_or_default().to_string_lossy();
+    if name == "watchdog" { "watchdog0".to_owned() } else { name.into_owned() }
+}
+
+/// Reads the attribute `nowayout`, which not every kernel provides. A test's plain file has it beside itself.
+fn has_nowayout(path: &Path) -> bool {
+    let attribute = if path.is_file() {
+        path.with_extension("nowayout")
+    } else {
+        Path::new(CLASS).join(kernel_name(path)).join("nowayout")
+    };
+    fs::read_to_string(attribute).is_ok_and(|text| text.trim() == "1")
+}
+
+/// Returns `true` if a watchdog is known to stay on once it was opened. It does not open the watchdog.
+pub fn is_nowayout(paths: &Paths, path: &Path) -> bool {
+    has_nowayout(path) || Feeder::new(paths, &kernel_name(path)).was_needed()
 }
 
 /// Sets the time of a watchdog; returns the one that it takes.
@@ -176,12 +254,12 @@ pub fn is_one(path: &Path) -> bool {
 
 /// Begins with a watchdog and never feeds it, so that it resets this host. Returns only when that does
 /// not happen, and says why.
-pub fn test(path: &Path) -> String {
-    let armed = match Watchdog::begin(path, TEST_SECONDS, set_time) {
+pub fn test(paths: &Paths, path: &Path) -> String {
+    let armed = match Watchdog::begin(paths, path, TEST_SECONDS, set_time) {
         Ok(armed) => armed,
         Err(error) => return error,
     };
-    crate::command::pause(Duration::from_secs(u64::from(armed.seconds) * 3));
+    pause(Duration::from_secs(u64::from(armed.seconds) * 3));
     let given_back = armed.give_back().err().unwrap_or_default();
     format!("{} has not reset this host within three times its time. {given_back}", path.display())
 }
@@ -209,14 +287,17 @@ mod tests {
     #[test]
     fn a_watchdog_that_waits_for_longer_than_the_others_is_given_back() {
         let file = tempfile::NamedTempFile::new().expect("a file");
+        let root = tempfile::tempdir().expect("a directory");
+        let paths = model::Paths::under(Some(root.path().into()));
         let refused =
-            Watchdog::arm_with(file.path(), 5, false, |_, _| Ok(60)).expect_err("refused");
+            Watchdog::arm_with(&paths, file.path(), 5, false, |_, _| Ok(60)).expect_err("refused");
         assert!(refused.contains("after 60 s") && refused.contains("count on 5 s"), "{refused}");
         assert_eq!(std::fs::read(file.path()).expect("read"), b"V", "it is switched off");
         // one that bites earlier harms nobody
-        Watchdog::arm_with(file.path(), 5, false, |_, _| Ok(4)).expect("armed");
+        Watchdog::arm_with(&paths, file.path(), 5, false, |_, _| Ok(4)).expect("armed");
         std::fs::write(file.path(), "").expect("emptied");
-        let armed = Watchdog::arm_with(file.path(), 5, true, |_, _| Ok(60)).expect("stays on");
+        let armed =
+            Watchdog::arm_with(&paths, file.path(), 5, true, |_, _| Ok(60)).expect("stays on");
         assert_eq!(armed.seconds(), 60);
         assert_eq!(std::fs::read(file.path()).expect("read"), b"", "the others rely on it");
     }

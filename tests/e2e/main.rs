@@ -42,6 +42,7 @@ mod shared_disk;
 mod steps;
 mod stopping;
 mod tutorial;
+mod watchdog;
 mod world;
 
 use std::ffi::OsString;
@@ -93,6 +94,7 @@ fn stories() -> Vec<Story> {
         balancer::STORIES,
         imported::STORIES,
         shared_disk::STORIES,
+        watchdog::STORIES,
         partition::STORIES,
         absence::STORIES,
         fields::STORIES,

@@ -22,7 +22,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
 ];
 
 /// Makes a disk; its times are as short as a busy machine allows.
-fn make_disk(world: &World) -> Told<String> {
+pub(crate) fn make_disk(world: &World) -> Told<String> {
     let path = lab::enter::directory().join("shared-disk");
     std::fs::write(&path, vec![0; 511 * 512])?;
     let disk = path.display().to_string();
@@ -43,10 +43,10 @@ fn watch(world: &World, number: usize, disk: &str) -> Told {
 }
 
 /// Waits until each node knows that all others would obey their sbd daemons, or be reset by their watchdogs.
-fn all_are_guarded(world: &World) -> Told {
+pub(crate) fn all_are_guarded(world: &World) -> Told {
     let file = "/run/systole/sbd-unguarded";
     let line = format!("[ -e {file} ] && ! grep -q ser {file} && echo all || true");
-    (0..3).try_for_each(|number| world.until_says(number, &line, &["all"]).map(drop))
+    (0..world.count()).try_for_each(|number| world.until_says(number, &line, &["all"]).map(drop))
 }
 
 fn mailbox(world: &mut World) -> Told {

@@ -27,6 +27,7 @@ mod crmadmin;
 mod daemon_options;
 mod events;
 mod external_agent;
+mod fence_built_in;
 pub(crate) mod frame;
 mod iso8601;
 mod list_options;
@@ -79,6 +80,8 @@ const TOOLS: &[(&str, Tool)] = &[
     ("crm_verify", crm_verify::run),
     ("crmadmin", crmadmin::run),
     ("events", events::run),
+    ("fence_legacy", fence_built_in::run_legacy),
+    ("fence_watchdog", fence_built_in::run_watchdog),
     ("iso8601", iso8601::run),
     ("pacemaker-based", daemon_options::run_based),
     ("pacemaker-controld", daemon_options::run_controld),

@@ -215,7 +215,10 @@ impl HaCf {
                 plan.say(Kind::Todo, place, text);
             }
             "watchdog" => {
-                let text = format!("use the watchdog: pcs stonith sbd enable watchdog={first}");
+                let text = format!(
+                    "a watchdog can fence the nodes. With two nodes and no shared disk, a failure of the first node then \
+                     also resets the second one, and only an orderly stop is safe: pcs stonith sbd enable watchdog={first}"
+                );
                 plan.say(Kind::Todo, place, text);
             }
             "autojoin" if first == "none" => {}

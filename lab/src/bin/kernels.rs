@@ -20,7 +20,7 @@ Usage: cargo run -p lab --bin kernels -- COMMAND
   power DIRECTORY PACKAGE             a fence agent cuts the power of a host that is no longer heard
   services DIRECTORY PACKAGE [NAME]   NFS, iSCSI and systemd units: each recovers from a fault and a lost host
   storage DIRECTORY PACKAGE [TIMES]   a database on a replicated disk, whose host fails so many times (20)
-  watchdog DIRECTORY PACKAGE          a watchdog resets the host of a daemon that hangs or is gone
+  watchdog DIRECTORY PACKAGE          a watchdog resets the host of a daemon that hangs, and none at a restart or stop
 
 DIRECTORY is the one that `make` was given; `packaging/deb` builds the PACKAGE.
 ";

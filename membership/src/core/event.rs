@@ -122,6 +122,8 @@ pub enum Event {
     Stuck(bool),
     /// Somebody who knows (the log's sole voter, an operator) says there is nobody to wait for.
     WaitForAllSatisfied,
+    /// The log passes the tie breaker of a pair to this node, or takes it back.
+    HoldsTieBreaker(bool),
     /// An operator sets the votes expected (`pcs quorum expected-votes`); told to every member.
     ExpectedVotes(u32),
     /// Whether the configuration lets a side without quorum keep its resources.

@@ -144,6 +144,10 @@ impl Group {
                 self.history.wait_for_all_satisfied = true;
                 self.has_news = true;
             }
+            Event::HoldsTieBreaker(holds) => {
+                self.history.holds_tie_breaker = holds;
+                self.has_news = true;
+            }
             Event::ExpectedVotes(votes) => {
                 self.history.expect(votes);
                 self.has_news = true;

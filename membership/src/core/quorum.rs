@@ -55,6 +55,8 @@ pub struct VoteHistory {
     pub last_quorate: Option<(u64, BTreeSet<NodeId>)>,
     /// When last_man_standing lowers what is expected.
     pub last_man_standing_at: Option<Monotonic>,
+    /// The log has passed the tie breaker to this node: it is the only voter, and no other node runs anything.
+    pub holds_tie_breaker: bool,
 }
 
 /// What another member says about votes.
@@ -126,12 +128,15 @@ pub fn judge(
     // The latest quorate view any of them was in is the one that was split.
     let winner = members.values().filter_map(|claim| claim.tie).max().map(|(_, winner)| winner);
     let is_half = !two_node && total.saturating_mul(2) == expected;
-    let by_tie_breaker = is_half
-        && rules.auto_tie_breaker.is_some()
-        && winner.is_some_and(|winner| members.contains_key(&winner));
+    let has_winner = winner.is_some_and(|winner| members.contains_key(&winner));
+    // Other members would not know of the handover, so it counts only for a node that is alone.
+    let is_handed_over = history.holds_tie_breaker && members.len() == 1;
+    let by_tie_breaker =
+        is_half && rules.auto_tie_breaker.is_some() && (has_winner || is_handed_over);
     let enough = total >= needed || by_tie_breaker;
     let quorate = enough && !held_back;
-    if quorate {
+    // A quorum by handover must end with the handover, so it does not make this node the next winner.
+    if quorate && (total >= needed || has_winner) {
         history.last_quorate = Some((number, members.keys().copied().collect()));
     }
     let waiting_for = if held_back && enough {
@@ -334,6 +339,28 @@ mod tests {
         let stale = VoteClaim { tie: Some((5, NodeId(4))), ..old };
         let members = [(NodeId(3), old), (NodeId(4), stale)].into();
         assert!(!judge(&rules, &BTreeMap::new(), 8, &members, &mut history).quorate);
+    }
+
+    #[test]
+    fn the_loser_of_a_pair_has_quorum_alone_only_while_it_holds_the_tie_breaker() {
+        let rules = VoteRules { auto_tie_breaker: Some(TieBreaker::Lowest), ..Default::default() };
+        let mut votes = Votes::new(2, rules.clone());
+        votes.view([1, 2]);
+        votes.history.holds_tie_breaker = true;
+        assert!(is_quorate(&mut votes, [2]));
+        votes.history.holds_tie_breaker = false;
+        assert!(!is_quorate(&mut votes, [2]));
+
+        let mut restarted = Votes::new(2, rules.clone());
+        assert!(!is_quorate(&mut restarted, [1]), "the node that left starts alone");
+        restarted.history.holds_tie_breaker = true;
+        assert!(is_quorate(&mut restarted, [2]), "the node that stayed starts alone");
+
+        for (nodes, rules) in [(4, rules), (2, VoteRules::default())] {
+            let mut votes = Votes::new(nodes, rules);
+            votes.history.holds_tie_breaker = true;
+            assert!(!is_quorate(&mut votes, [2]), "{nodes} nodes");
+        }
     }
 
     #[test]

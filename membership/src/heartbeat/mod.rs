@@ -118,6 +118,7 @@ enum Command {
     Resolved(u64, Addresses),
     Leave,
     WaitForAllSatisfied,
+    HoldsTieBreaker(bool),
     ExpectedVotes(u32),
     ServesWithoutQuorum(bool),
     DropPreviousKey,
@@ -272,6 +273,11 @@ impl Handle {
     /// There is nobody to wait for, says the log or an operator.
     pub fn wait_for_all_satisfied(&self) {
         self.send(Command::WaitForAllSatisfied);
+    }
+
+    /// Passes the tie breaker of a pair to this node, or takes it back.
+    pub fn holds_tie_breaker(&self, holds: bool) {
+        self.send(Command::HoldsTieBreaker(holds));
     }
 
     /// Sets the votes expected until the next change of corosync.conf.

@@ -405,6 +405,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 }
                 Ok(Command::Leave) => self.happen(Event::LeaveRequested),
                 Ok(Command::WaitForAllSatisfied) => self.happen(Event::WaitForAllSatisfied),
+                Ok(Command::HoldsTieBreaker(holds)) => self.happen(Event::HoldsTieBreaker(holds)),
                 Ok(Command::ExpectedVotes(votes)) => self.happen(Event::ExpectedVotes(votes)),
                 Ok(Command::ServesWithoutQuorum(serves)) => {
                     self.happen(Event::ServesWithoutQuorum(serves));

@@ -204,6 +204,8 @@ pub enum Output {
     Warn(String),
     /// This generation has one voter, this node: wait_for_all is satisfied, also after a reboot.
     SoleVoter,
+    /// This node holds the tie breaker of its pair from now on, or no longer.
+    HoldsTieBreaker(bool),
     /// The votes that are expected from now on.
     ExpectVotes(u32),
     /// Tell the neighbours of those of these IP addresses that this host has.

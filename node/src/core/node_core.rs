@@ -276,6 +276,7 @@ impl NodeCore {
         if self.going_alone.note_sole_voter(self.consensus.is_sole_voter()) {
             out.push(Output::SoleVoter);
         }
+        self.update_tie_breaker(out);
     }
 
     pub(super) fn tell_consensus(&mut self, now: Now, event: raft::Event) {

@@ -49,6 +49,7 @@ pub(super) struct Host {
     pub(super) heartbeats_suspended: bool,
     /// Its heartbeats were told that there is nobody to wait for.
     pub(super) waits_for_nobody: bool,
+    pub(super) holds_tie_breaker: bool,
     /// It was let go.
     pub(super) left: bool,
     /// It said then that it runs nothing.
@@ -145,6 +146,7 @@ impl Cluster {
             port_is_closed: false,
             heartbeats_suspended: false,
             waits_for_nobody: false,
+            holds_tie_breaker: false,
             left: false,
             left_in_order: false,
             warnings: Vec::new(),
@@ -237,6 +239,7 @@ impl Cluster {
         host.core = Some(core);
         host.left = false;
         host.waits_for_nobody = false;
+        host.holds_tie_breaker = false;
         host.executor.quorate = false;
         self.carry_out(id, out);
         self.input(id, Input::ExecutorUp);
@@ -556,6 +559,7 @@ impl Cluster {
                 | Output::ServesWithoutQuorum(_)
                 | Output::Journal(_)
                 | Output::Event(_) => {}
+                Output::HoldsTieBreaker(holds) => self.host(id).holds_tie_breaker = holds,
                 Output::SoleVoter => self.host(id).waits_for_nobody = true,
             }
         }

@@ -6,7 +6,7 @@
 
 use crmd::core::Now;
 use membership::raft::{self, Licence, Objection, Rejection};
-use model::{ExitCode, NodeId};
+use model::{ExitCode, NodeId, Safeguard};
 
 use super::interface::Output;
 use super::message::{Outcome, PeerMessage, ToolId};
@@ -14,6 +14,27 @@ use super::node_core::NodeCore;
 use super::state::{Pending, Wanted};
 
 impl NodeCore {
+    /// Passes the tie breaker of a pair to this node while the other node has left in order or is fenced.
+    ///
+    /// The other node may rejoin, lose this one again and then win the tie by its node id. That is harmless as
+    /// long as it runs nothing and has no vote in the log, so the handover ends as soon as either changes.
+    pub(super) fn update_tie_breaker(&mut self, out: &mut Vec<Output>) {
+        let mut others = self.settings.nodelist.keys().filter(|node| **node != self.settings.me);
+        let runs_nothing =
+            |node: &NodeId| self.store.records().get(node).is_some_and(|record| !record.may_run());
+        let holds = Safeguard::TieBreakerHandover.is_enabled()
+            && self.settings.nodelist.len() == 2
+            && self.is_rightly_alone()
+            && others.all(runs_nothing);
+        // The records may be outdated while the store catches up with the log.
+        if holds && self.jobs.is_behind() {
+            return;
+        }
+        if self.going_alone.note_tie_breaker(holds) {
+            out.push(Output::HoldsTieBreaker(holds));
+        }
+    }
+
     /// Sets the votes expected, on all members.
     pub(super) fn expect_votes(&self, votes: u32, out: &mut Vec<Output>) -> Outcome {
         if let Some(why) = self.log_lacks_voters() {

@@ -141,6 +141,11 @@ impl Heartbeats {
         self.handle.serves_without_quorum(serves);
     }
 
+    /// The log passes the tie breaker of a pair to this node, or takes it back.
+    pub(super) fn holds_tie_breaker(&self, holds: bool) {
+        self.handle.holds_tie_breaker(holds);
+    }
+
     /// An operator says how many votes are expected.
     pub(super) fn expected_votes(&self, votes: u32) {
         self.handle.expected_votes(votes);

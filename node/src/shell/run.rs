@@ -559,6 +559,7 @@ impl Daemon {
                     self.troubles.happened(text, at, now);
                 }
                 Output::SoleVoter => self.heartbeats.wait_for_all_satisfied(),
+                Output::HoldsTieBreaker(holds) => self.heartbeats.holds_tie_breaker(holds),
                 Output::ExpectVotes(votes) => {
                     tracing::info!(votes, "an operator has set the votes expected");
                     self.heartbeats.expected_votes(votes);

@@ -59,6 +59,9 @@ use super::vouching::Vouching;
 /// Inputs of one kind that may wait for the loop; it takes thousands a second.
 const INBOX_MAX: usize = 4096;
 
+/// The exit status after which systemd does not restart the daemon.
+const NO_RESTART: u8 = 100;
+
 /// What Pacemaker calls the daemons whose work this one does, in `PCMK_debug`.
 const NAMES: [&str; 6] = [
     "pacemakerd",
@@ -85,6 +88,10 @@ pub fn main(arguments: &[std::ffi::OsString]) -> ExitCode {
     }
     if !arguments.is_empty() {
         return refuse("`systole node` takes no arguments; pcsd or systemd start it");
+    }
+    if let Err(error) = sbd::unit::check_started(&paths) {
+        refuse(&error.to_string());
+        return ExitCode::from(NO_RESTART);
     }
     let threads = |name: &str| {
         let mut threads = tokio::runtime::Builder::new_multi_thread();

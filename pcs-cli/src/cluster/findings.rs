@@ -67,6 +67,7 @@ impl ClusterFacts<'_> {
     pub(super) fn findings(&self) -> Vec<Finding> {
         let mut all = self.fencing();
         all.extend(self.token_ms.and_then(token_finding));
+        all.extend(self.sbd());
         all.extend(self.hosts());
         all.extend(self.firewalls());
         all.extend(self.links());
@@ -169,6 +170,15 @@ impl ClusterFacts<'_> {
         Some(finding(text, format!("pcs stonith update {device} 'pcmk_delay_base={target}:5s'")))
     }
 
+    fn sbd(&self) -> Vec<Finding> {
+        let hosts = self
+            .hosts
+            .iter()
+            .filter_map(|(name, facts)| Some((name.as_str(), facts.as_ref().ok()?.sbd.as_ref()?)));
+        let has_tie_breaker = self.info.membership.quorum.auto_tie_breaker;
+        super::sbd_findings::findings(&hosts.collect::<Vec<_>>(), self.hosts.len(), has_tie_breaker)
+    }
+
     fn hosts(&self) -> Vec<Finding> {
         let mut all = Vec::new();
         for (name, facts) in self.hosts {
@@ -193,7 +203,12 @@ impl ClusterFacts<'_> {
             }
             for agent in &facts.missing_agents {
                 let text = format!("{name} does not have the agent {agent}, and cannot take over");
-                all.push(finding(text, format!("install its package on {name}")));
+                let plugin = agent.strip_prefix("stonith:").filter(|kind| kind.contains('/'));
+                let remedy = plugin.map(exec::fence_agent::plugin_remedy);
+                all.push(finding(
+                    text,
+                    remedy.unwrap_or_else(|| format!("install its package on {name}")),
+                ));
             }
         }
         all
@@ -384,6 +399,7 @@ mod tests {
             time_ms: 100_050,
             free_percent: BTreeMap::from([("/var/log".to_owned(), 50)]),
             missing_agents: Vec::new(),
+            sbd: None,
         }
     }
 
@@ -443,6 +459,7 @@ mod tests {
             time_ms: 90_000,
             free_percent: BTreeMap::from([("/var/log".to_owned(), 1)]),
             missing_agents: vec!["ocf:heartbeat:pgsql".to_owned()],
+            sbd: None,
         };
         let found = findings(GOOD, facts);
         assert!(found[1].contains("clock of ser2 is 10 s off"), "{found:?}");

@@ -10,6 +10,7 @@ pub(crate) mod plan;
 pub(crate) mod quorum_loss;
 pub(crate) mod remote;
 pub(crate) mod report;
+mod sbd_findings;
 pub(crate) mod setup;
 pub(crate) mod steps;
 pub(crate) mod users;
@@ -384,7 +385,7 @@ fn stop(context: &mut Context, words: &[String]) -> Cli {
     match target(context, words)? {
         Target::Here => {
             if !context.force() {
-                quorum_loss::refuse_for_this_node()?;
+                quorum_loss::refuse_for_this_node(context)?;
             }
             crate::left_running::warn_before_stop(context, &[]);
             progress("Stopping Cluster (pacemaker)...");

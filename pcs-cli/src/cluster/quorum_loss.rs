@@ -7,30 +7,38 @@ use crate::context::{Cli, Context, fail};
 use crate::hosts;
 
 /// Refuses to stop this node if the others could not act without it.
-pub(super) fn refuse_for_this_node() -> Cli {
+pub(super) fn refuse_for_this_node(context: &Context) -> Cli {
     // A node that cannot be asked has nothing to lose.
     let Ok(body) = hosts::local(Request::GetQuorumInfo, Fields::new(), hosts::LOCAL_TIMEOUT) else {
         return Ok(());
     };
     let Ok(state) = serde_json::from_str::<QuorumState>(&body) else { return Ok(()) };
     let Some(local) = state.local.clone() else { return Ok(()) };
+    if state.takes_tie_breaker && state.members.len() == 2 {
+        // Only the node that stays knows whether its version takes the tie breaker over.
+        return refuse_for_names(context, &[local]);
+    }
     refuse(&state, &[local])
 }
 
 /// Refuses to stop nodes if the others could not act without them.
 pub(super) fn refuse_for(context: &Context, leaving: &[RemoteHost]) -> Cli {
+    let names: Vec<String> = leaving.iter().map(|peer| peer.name.clone()).collect();
+    refuse_for_names(context, &names)
+}
+
+fn refuse_for_names(context: &Context, leaving: &[String]) -> Cli {
     let Ok(conf) = hosts::local_conf(context) else { return Ok(()) };
     let known = hosts::known_hosts()?;
     let mut peers = hosts::peers(&known, &hosts::node_names(&conf)).unwrap_or_default();
     // Any node will do, those that stay first.
-    peers.sort_by_key(|peer| leaving.iter().any(|other| other.name == peer.name));
+    peers.sort_by_key(|peer| leaving.contains(&peer.name));
     let nothing = Fields::new();
     for peer in &peers {
         let asked = ask(peer, Request::GetQuorumInfo, &nothing, hosts::LOCAL_TIMEOUT);
         let Ok(Answer { body, .. }) = hosts::run(asked)? else { continue };
         let Ok(state) = serde_json::from_str::<QuorumState>(&body) else { continue };
-        let names: Vec<String> = leaving.iter().map(|peer| peer.name.clone()).collect();
-        return refuse(&state, &names);
+        return refuse(&state, leaving);
     }
     Ok(())
 }
@@ -46,7 +54,8 @@ fn refuse(state: &QuorumState, leaving: &[String]) -> Cli {
     let everybody_leaves = state.members.keys().all(leaves);
     // who is away already takes no vote along
     let nobody_leaves = !state.members.keys().any(leaves);
-    if !state.quorate || everybody_leaves || nobody_leaves || left >= state.quorum {
+    let keeps_quorum = left >= state.quorum || state.takes_tie_breaker;
+    if !state.quorate || everybody_leaves || nobody_leaves || keeps_quorum {
         return Ok(());
     }
     let node = if leaving.len() == 1 { "node" } else { "node(s)" };
@@ -62,6 +71,7 @@ mod tests {
             quorate: true,
             quorum,
             local: None,
+            takes_tie_breaker: false,
             members: votes.iter().map(|(name, votes)| ((*name).to_owned(), *votes)).collect(),
         }
     }
@@ -79,6 +89,9 @@ mod tests {
         assert!(may_stop(&three, &["a", "b", "c"]), "nobody is left to need a quorum");
         let pair = state(&[("a", 1), ("b", 1)], 1);
         assert!(may_stop(&pair, &["b"]));
+        let older_pair = state(&[("a", 1), ("b", 1)], 2);
+        assert!(!may_stop(&older_pair, &["a"]));
+        assert!(may_stop(&QuorumState { takes_tie_breaker: true, ..older_pair }, &["a"]));
     }
 
     #[test]

@@ -145,7 +145,7 @@ fn test_watchdog(context: &mut Context, path: Option<&str>) -> Cli {
         }
     };
     hosts::progress("System will reset shortly");
-    let why = sbd::watchdog::test(&path);
+    let why = sbd::watchdog::test(&hosts::paths(), &path);
     fail(format!("Unable to initialize test of the watchdog: {why}"))
 }
 

@@ -7,7 +7,8 @@ use client::peers::{Answer, Fields, RemoteHost, Trouble, ask_all};
 use pcs::cluster::config;
 use pcs::cluster::protocol::Request;
 use pcs::cluster::sbd_settings::{
-    HostSettings, SbdState, SbdWish, WATCHDOG, check_state, is_common, lines, settings,
+    HostSettings, PAIR_LIMIT, PAIR_REMEDY, SbdState, SbdWish, WATCHDOG, check_state, is_common,
+    lines, nowayout_warning, settings,
 };
 use pcs::report::{Failed, Severity};
 
@@ -75,6 +76,11 @@ pub(super) fn enable(context: &mut Context, all: &[String]) -> Cli {
     check(context, &peers, &made, has_watchdog_checked)?;
     if made.values().all(|host| host.disks.is_empty()) {
         break_ties(context, &peers)?;
+        if names.len() == 2 {
+            context.warn(&format!(
+                "{PAIR_LIMIT}. To survive the failure of either node, {PAIR_REMEDY}"
+            ));
+        }
     }
     progress("Distributing SBD config...");
     let config = |peer: &RemoteHost| {
@@ -124,6 +130,9 @@ fn check(
                 is_good = false;
                 continue;
             };
+            if let Some(watchdog) = state.watchdog.as_ref().filter(|watchdog| watchdog.nowayout) {
+                print_error(&format!("Warning: {}", nowayout_warning(name, &watchdog.path)));
+            }
             let before = reports.len();
             check_state(name, &state, reports);
             if reports.len() == before {
@@ -288,7 +297,7 @@ pub(super) fn status(context: &mut Context, all: &[String]) -> Cli {
         let running = shown(|sbd| sbd.running);
         context.print(&format!("{name}: {installed:>3} | {enabled:>3} | {running:>3}"));
     }
-    let settings = sbd::settings::Settings::of_host(&hosts::paths(), &sbd::Options::default());
+    let settings = sbd::settings::Mailboxes::of_host(&hosts::paths(), &sbd::Options::default());
     for disk in settings.map(|settings| settings.disks).unwrap_or_default() {
         show_disk(context, &disk);
     }

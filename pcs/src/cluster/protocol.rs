@@ -186,6 +186,9 @@ pub struct HostFacts {
     pub free_percent: BTreeMap<String, u8>,
     /// Those of the agents asked for that it does not have.
     pub missing_agents: Vec<String>,
+    /// Its sbd daemon, if that runs.
+    #[serde(default)]
+    pub sbd: Option<super::sbd_settings::SbdFacts>,
 }
 
 /// The answer to [`Request::SchedulerInput`], where there is such an input.
@@ -265,6 +268,10 @@ pub struct QuorumState {
     pub local: Option<String>,
     /// The names of the members and the votes of each.
     pub members: BTreeMap<String, u32>,
+    /// The cluster is a pair with `auto_tie_breaker`, and the asked node keeps quorum if the other one leaves in
+    /// order. An older node does not, and omits this field.
+    #[serde(default)]
+    pub takes_tie_breaker: bool,
 }
 
 /// The files of a cluster that travel.

@@ -43,6 +43,35 @@ const DISKS_MAX: usize = 3;
 /// The watchdog of a host for which none is named.
 pub const WATCHDOG: &str = "/dev/watchdog";
 
+/// The limit of a pair that has watchdogs and no shared disk.
+pub const PAIR_LIMIT: &str = "with two nodes and sbd without a disk, a failure of the node that has the tie breaker \
+    (by default the one with the lower nodeid) also resets the other node, and nothing runs until both are back. \
+    An orderly stop or reboot of either node is safe";
+
+/// The remedy for [`PAIR_LIMIT`].
+pub const PAIR_REMEDY: &str = "add a third node, or use a shared disk: pcs stonith sbd enable device=DISK, and \
+    pcs quorum update auto_tie_breaker=0";
+
+/// Returns the warning about a watchdog that cannot be switched off.
+pub fn nowayout_warning(node: &str, watchdog: &str) -> String {
+    format!(
+        "the watchdog {watchdog} on {node} cannot be switched off (nowayout): after the cluster stops there, the \
+         process sbd-feeder feeds it, and the host is reset if that process is killed"
+    )
+}
+
+/// The facts about a running sbd daemon that `pcs cluster doctor` checks.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SbdFacts {
+    /// It watches shared disks.
+    pub has_disks: bool,
+    /// Its watchdog, if that cannot be switched off.
+    pub nowayout_watchdog: Option<String>,
+    /// The settings that have no effect.
+    pub ignored: Vec<String>,
+}
+
 /// Something for all nodes, and something else for some.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PerNode<T> {
@@ -245,6 +274,9 @@ pub struct WatchdogState {
     pub exist: bool,
     /// It is a watchdog.
     pub is_supported: bool,
+    /// It cannot be switched off once it was opened.
+    #[serde(default)]
+    pub nowayout: bool,
 }
 
 /// A disk of a host.
@@ -264,7 +296,7 @@ pub fn check_state(node: &str, state: &SbdState, reports: &mut Vec<Report>) {
     if !state.sbd.installed {
         reports.push(error(ClusterMessage::SbdNotInstalled { node: node() }));
     }
-    if let Some(WatchdogState { path, exist, is_supported }) = &state.watchdog {
+    if let Some(WatchdogState { path, exist, is_supported, nowayout: _ }) = &state.watchdog {
         let watchdog = path.clone();
         if !exist {
             reports.push(error(ClusterMessage::WatchdogNotFound { node: node(), watchdog }));
@@ -353,6 +385,7 @@ mod tests {
                 path: "/dev/watchdog".to_owned(),
                 exist: true,
                 is_supported: false,
+                nowayout: false,
             }),
             device_list: vec![device("/dev/a", false), device("/dev/b", true)],
         };

@@ -83,6 +83,8 @@ pub struct Guard {
     timeouts: Option<Timeouts>,
     watchdog_seconds: u32,
     timeout_action: TimeoutAction,
+    /// A node that has lost its disks keeps running while it has quorum.
+    survives_with_quorum: bool,
     /// The proof for which the watchdog was fed last.
     fed: Option<Monotonic>,
     /// A former incarnation of this daemon had seen the cluster: whether this node is still in it is to be
@@ -109,12 +111,18 @@ impl Guard {
             timeouts: None,
             watchdog_seconds,
             timeout_action,
+            survives_with_quorum: true,
             fed: None,
             resumed,
             is_relied_on: resumed.is_some(),
             is_terminating: false,
             has_ended: false,
         }
+    }
+
+    /// Makes the loss of the disks end this host even while it has quorum.
+    pub fn require_disks(&mut self) {
+        self.survives_with_quorum = false;
     }
 
     /// Advances by one event and appends what the caller must now do to `out`.
@@ -157,8 +165,8 @@ impl Guard {
     fn told(&mut self, message: Message, sender: &str, out: &mut Vec<Effect>) {
         let why = format!("{sender} has told this node '{message}'");
         match message {
-            // a crash dump needs a host that ends, too
-            Message::Reset | Message::Crashdump => self.end(Ending::Reboot, false, why, out),
+            Message::Reset => self.end(Ending::Reboot, false, why, out),
+            Message::Crashdump => self.end(Ending::Crashdump, false, why, out),
             Message::Off => self.end(Ending::Off, false, why, out),
             Message::Exit => {
                 out.push(Effect::Warn(why));
@@ -170,6 +178,7 @@ impl Guard {
     }
 
     fn cluster_said(&mut self, at: Monotonic, state: ClusterState, out: &mut Vec<Effect>) {
+        let seconds = self.watchdog_ms() / 1_000;
         let cluster = &mut self.cluster;
         match state {
             ClusterState::Whole => {
@@ -178,9 +187,13 @@ impl Guard {
             }
             ClusterState::Lost(why) => {
                 if cluster.is_seen && cluster.trouble.as_ref() != Some(&why) {
-                    out.push(Effect::Warn(format!(
-                        "this host will be reset unless it can read its sbd disks or this changes: {why}"
-                    )));
+                    out.push(Effect::Warn(if self.disks.is_empty() {
+                        format!("{why}: this host will be reset in {seconds} s unless that changes")
+                    } else {
+                        format!(
+                            "{why}: this host keeps running only while it can read its sbd disks"
+                        )
+                    }));
                     cluster.trouble = Some(why);
                 }
             }
@@ -222,7 +235,7 @@ impl Guard {
         let mut read: Vec<Option<Monotonic>> = self.disks.iter().map(|disk| disk.read).collect();
         read.sort();
         let of_disks = read.iter().rev().nth(needed - 1).copied().flatten();
-        of_disks.max(self.cluster.whole)
+        of_disks.max(self.cluster.whole.filter(|_| self.survives_with_quorum))
     }
 
     fn check(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
@@ -259,7 +272,9 @@ impl Guard {
 
     fn stop(&mut self, out: &mut Vec<Effect>) {
         self.has_ended = true;
-        out.push(Effect::Stop { why: "it was told to end".to_owned() });
+        out.push(Effect::Stop {
+            why: "it was asked to stop, and no other node relies on it".to_owned(),
+        });
     }
 }
 

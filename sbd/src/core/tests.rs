@@ -179,3 +179,17 @@ fn a_daemon_that_is_started_again_feeds_nothing_before_its_cluster_is_whole() {
     let out = story.cluster(ClusterState::Left);
     assert_eq!(out, [Effect::Rely(false), arm(false)], "it has left meanwhile");
 }
+
+#[test]
+fn quorum_does_not_replace_the_disks_if_they_are_required() {
+    for is_required in [false, true] {
+        let mut story = Story::new(1);
+        if is_required {
+            story.guard.require_disks();
+        }
+        story.read(0);
+        story.now += 4_000;
+        story.cluster(ClusterState::Whole);
+        assert_eq!(story.ends_after(), Some(if is_required { 1 } else { 5 }));
+    }
+}

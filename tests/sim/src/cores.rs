@@ -352,6 +352,9 @@ impl World {
                 Output::Event(_) => {}
                 Output::Warn(text) => self.note(|| format!("n{node} warns: {text}")),
                 Output::SoleVoter => self.group_event(node, Event::WaitForAllSatisfied),
+                Output::HoldsTieBreaker(holds) => {
+                    self.group_event(node, Event::HoldsTieBreaker(holds))
+                }
                 Output::ExpectVotes(votes) => {
                     self.group_event(node, Event::ExpectedVotes(votes));
                 }

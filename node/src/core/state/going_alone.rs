@@ -18,6 +18,8 @@ pub(in crate::core) struct GoingAlone {
     other_is_fenced: bool,
     /// Whether the heartbeats were told that there is nobody to wait for.
     told_sole_voter: bool,
+    /// The heartbeats were told that this node holds the tie breaker.
+    holds_tie_breaker: bool,
     /// The configuration when this node began to go on alone.
     before: Option<Arc<Element>>,
 }
@@ -77,5 +79,10 @@ impl GoingAlone {
     pub(in crate::core) fn note_sole_voter(&mut self, is_sole_voter: bool) -> bool {
         let told = std::mem::replace(&mut self.told_sole_voter, is_sole_voter);
         is_sole_voter && !told
+    }
+
+    /// Notes whether this node holds the tie breaker. Returns `true` if that is a change.
+    pub(in crate::core) fn note_tie_breaker(&mut self, holds: bool) -> bool {
+        std::mem::replace(&mut self.holds_tie_breaker, holds) != holds
     }
 }

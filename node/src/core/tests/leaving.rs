@@ -116,6 +116,29 @@ fn a_dc_leaves_when_who_has_just_come_back_can_go_on_alone() {
 }
 
 #[test]
+fn the_node_that_stays_holds_the_tie_breaker_until_the_other_one_is_back() {
+    for (goes, stays) in [(1, 2), (2, 1)].map(|(goes, stays)| (NodeId(goes), NodeId(stays))) {
+        let mut cluster = Cluster::with(2, FENCED, &["a"]);
+        let holders =
+            |cluster: &mut Cluster| [goes, stays].map(|node| cluster.host(node).holds_tie_breaker);
+        assert_eq!(holders(&mut cluster), [false, false]);
+        cluster.act(goes, Action::Leave { all: false });
+        cluster.run(5_000);
+        assert_eq!(holders(&mut cluster), [false, true]);
+        cluster.kill_daemon(stays);
+        for node in [goes, stays] {
+            cluster.start(node, false);
+            cluster.view(&[node], false);
+        }
+        cluster.run(1_000);
+        assert_eq!(holders(&mut cluster), [false, true], "each has started alone");
+        cluster.view(&[goes, stays], true);
+        cluster.run(5_000);
+        assert_eq!(holders(&mut cluster), [false, false]);
+    }
+}
+
+#[test]
 fn who_were_all_asked_to_leave_do_not_wait_for_ever_for_one_that_was_not() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();

@@ -1,0 +1,99 @@
+//! Keeps a node from joining when `sbd.service` is enabled but has not started.
+//!
+//! systemd cannot do this: `Requires=` would also pass each automatic restart of sbd on to the node daemon.
+//! Without systemd, pcsd starts the node daemon only after sbd.
+
+use std::fs;
+use std::process::{Command, Stdio};
+
+use model::Paths;
+
+/// The directories in which `systemctl enable` makes links. The conditions in `sbd.service` name the same ones.
+const LINK_DIRECTORIES: [&str; 2] = ["/etc/systemd/system", "/run/systemd/system"];
+
+const UNIT: &str = "sbd.service";
+
+/// The node may not join.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "this node does not join the cluster: sbd is enabled but has not started ({reason}). Correct \
+     /etc/default/sbd, or run 'pcs stonith sbd disable'"
+)]
+pub struct NotStarted {
+    reason: String,
+}
+
+/// Checks that sbd guards this host if its unit is enabled.
+///
+/// # Errors
+/// The unit is enabled and not active.
+pub fn check_started(paths: &Paths) -> Result<(), NotStarted> {
+    check_with(paths, || {
+        let mut command = Command::new("systemctl");
+        command.args(["show", "--property=ActiveState,StatusText", UNIT]).stdin(Stdio::null());
+        Ok(String::from_utf8_lossy(&command.output()?.stdout).into_owned())
+    })
+}
+
+/// `show` returns the properties of the unit, as `systemctl show` prints them.
+fn check_with(
+    paths: &Paths,
+    show: impl FnOnce() -> std::io::Result<String>,
+) -> Result<(), NotStarted> {
+    let has_systemd = paths.at("/run/systemd/system").is_dir();
+    // A member whose node daemon restarts must be back at once, even if sbd is restarting too.
+    if !has_systemd || !is_enabled(paths) || crate::report::is_relied_on(paths) {
+        return Ok(());
+    }
+    let shown =
+        show().map_err(|error| NotStarted { reason: format!("cannot run systemctl: {error}") })?;
+    let property = |prefix: &str| shown.lines().find_map(|line| line.strip_prefix(prefix));
+    if property("ActiveState=") == Some("active") {
+        return Ok(());
+    }
+    let status = property("StatusText=").filter(|text| !text.is_empty());
+    Err(NotStarted { reason: status.unwrap_or("see 'systemctl status sbd'").to_owned() })
+}
+
+fn is_enabled(paths: &Paths) -> bool {
+    let directories = LINK_DIRECTORIES.iter().filter_map(|path| fs::read_dir(paths.at(path)).ok());
+    directories.flatten().flatten().any(|entry| entry.path().join(UNIT).is_symlink())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use model::Paths;
+
+    use super::check_with;
+    use crate::report::{Guard, rely};
+
+    #[test]
+    fn a_node_joins_only_if_an_enabled_sbd_is_active_or_relied_on() {
+        for links in ["pacemaker.service.wants", "corosync.service.requires"] {
+            let root = tempfile::tempdir().expect("a directory");
+            let paths = Paths::under(Some(root.path().into()));
+            let links = paths.at("/etc/systemd/system").join(links);
+            for directory in [&links, &paths.at("/run/systemd/system"), &paths.run_dir()] {
+                fs::create_dir_all(directory).expect("made");
+            }
+            let check = |state: &str| {
+                check_with(&paths, || Ok(format!("StatusText=no watchdog\nActiveState={state}\n")))
+            };
+            assert_eq!(check("inactive"), Ok(()), "sbd is not enabled");
+            std::os::unix::fs::symlink(
+                "/lib/systemd/system/sbd.service",
+                links.join("sbd.service"),
+            )
+            .expect("linked");
+            assert_eq!(check("active"), Ok(()));
+            for state in ["failed", "activating", "inactive"] {
+                let error = check(state).expect_err(state).to_string();
+                assert!(error.contains("(no watchdog)"), "{error}");
+            }
+            rely(&paths, Some(Guard::Disks)).expect("noted");
+            assert_eq!(check("activating"), Ok(()), "both daemons of a member restart");
+        }
+    }
+}
