@@ -23,6 +23,8 @@ pub(super) struct Catalog {
     read_at: WallTime,
     /// Sorted by descending priority.
     devices: Vec<FenceDevice>,
+    /// The devices of the type `fence_watchdog`. They run no agent, so `devices` lacks them.
+    watchdogs: Vec<FenceDevice>,
     levels: Vec<Level>,
     properties: BTreeMap<String, String>,
     /// The metadata of each agent, or the reason why it gave none.
@@ -39,6 +41,7 @@ impl Default for Catalog {
             config: Arc::new(Element::new("cib")),
             read_at: WallTime::default(),
             devices: Vec::new(),
+            watchdogs: Vec::new(),
             levels: Vec::new(),
             properties: BTreeMap::new(),
             traits: BTreeMap::new(),
@@ -51,7 +54,10 @@ impl Default for Catalog {
 impl Catalog {
     /// Reads a configuration. Returns the agents whose metadata is needed.
     pub(super) fn configure(&mut self, now: WallTime, config: Arc<Element>) -> BTreeSet<String> {
-        let former = std::mem::replace(&mut self.devices, pengine::fence_devices(&config, now));
+        let all = pengine::fence_devices(&config, now).into_iter();
+        let (watchdogs, devices) = all.partition(|one| one.agent == model::fence_agent::WATCHDOG);
+        self.watchdogs = watchdogs;
+        let former = std::mem::replace(&mut self.devices, devices);
         let is_unchanged = |device: &FenceDevice| {
             let known = former.iter().find(|known| known.id == device.id);
             known.is_some_and(|known| device::digest(known) == device::digest(device))
@@ -91,6 +97,12 @@ impl Catalog {
 
     pub(super) fn device(&self, id: &str) -> Option<&FenceDevice> {
         self.devices.iter().find(|device| device.id == id)
+    }
+
+    /// Returns `false` if the host list of a `fence_watchdog` device leaves the node out.
+    pub(super) fn trusts_watchdog(&self, node: &str) -> bool {
+        let covers = |one: &FenceDevice| device::named(one).is_empty() || device::names(one, node);
+        self.watchdogs.is_empty() || self.watchdogs.iter().any(covers)
     }
 
     pub(super) fn is_active(&self, id: &str) -> bool {

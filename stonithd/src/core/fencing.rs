@@ -337,7 +337,12 @@ impl Fencing {
     fn await_watchdog(&mut self, context: &Context) -> Transition {
         let Context { now, cluster, self_fencing: watchdogs, .. } = context;
         let Request { target, action, timeout_ms, .. } = &self.request;
-        let verdict = watchdogs.verdict(now.monotonic, cluster.view(), target);
+        let verdict = if context.catalog.trusts_watchdog(&target.name) {
+            watchdogs.verdict(now.monotonic, cluster.view(), target)
+        } else {
+            let name = &target.name;
+            Verdict::Unknown(format!("{name} is not in the pcmk_host_list of fence_watchdog"))
+        };
         let is_late = now.monotonic.since(self.offers.since()) >= *timeout_ms;
         let remark = match verdict {
             _ if !action.ends_boot() => None,

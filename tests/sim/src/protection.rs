@@ -33,7 +33,7 @@ pub enum Protection {
 
 impl Protection {
     /// All of them, by name.
-    pub const ALL: [(&'static str, Self); 16] = [
+    pub const ALL: [(&'static str, Self); 17] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -50,6 +50,7 @@ impl Protection {
         ("isolated-node-abstains", Self::Safeguard(Safeguard::IsolatedNodeAbstains)),
         ("paused-node-listens", Self::Safeguard(Safeguard::PausedNodeListens)),
         ("stored-authority", Self::Safeguard(Safeguard::StoredAuthority)),
+        ("tie-breaker-handover", Self::Safeguard(Safeguard::TieBreakerHandover)),
     ];
 
     /// Tells whether the cluster of a seed has what it protects from.
@@ -60,6 +61,9 @@ impl Protection {
             Self::Safeguard(Safeguard::UnfenceAfterStop) => fencing == Fencing::Storage,
             Self::Safeguard(Safeguard::IsolatedNodeAbstains) => nodes > 2,
             Self::Safeguard(Safeguard::PausedNodeListens) => nodes == 2,
+            Self::Safeguard(Safeguard::TieBreakerHandover) => {
+                nodes == 2 && fencing == Fencing::Watchdog
+            }
             _ => true,
         }
     }

@@ -266,3 +266,26 @@ fn a_lost_node_without_a_device_is_off_when_its_watchdog_must_have_reset_it() {
     let State::Failed(why) = &record.state else { panic!("{record:?}") };
     assert!(why.contains("n2 has no watchdog"), "{why}");
 }
+
+#[test]
+fn the_host_list_of_fence_watchdog_names_the_nodes_whose_watchdogs_count() {
+    for (hosts, counts) in [("", true), ("n1 n3", true), ("n1 n2", false)] {
+        let xml = config(&[("dog", &format!("pcmk_host_list={hosts}"))], "").to_xml_compact();
+        let config = cib::parse(&xml.replace("fence_x", "fence_watchdog")).unwrap();
+        let mut world = World::new(3, &config.into());
+        let (node, boot, life) = (NodeId(3), BootId(3), Incarnation(1));
+        let guard = Guard { node, boot, life, watchdog_ms: 5_000, ends_after_ms: 8_000 };
+        world.tell(NodeId(1), Event::Promises(vec![guard]));
+        world.view(&[NodeId(1), NodeId(2)]);
+        world.fence(1, request(3, Action::Reboot, true));
+        world.run(11_000);
+        let record = &world.ended[&NodeId(1)][0];
+        if counts {
+            assert_eq!(record.state, State::Done, "{hosts}");
+            assert_eq!(record.devices, ["watchdog"], "no agent has run");
+        } else {
+            let State::Failed(why) = &record.state else { panic!("{record:?}") };
+            assert!(why.contains("n3 is not in the pcmk_host_list"), "{why}");
+        }
+    }
+}
