@@ -14,7 +14,7 @@ use stonithd::core::device::AgentTraits;
 use stonithd::core::{Message, State};
 
 use crate::disk::Batch;
-use crate::host::DaemonLife;
+use crate::host::{DaemonLife, Hang, STUCK_MS};
 use crate::invariants::{one_dc, safe_start};
 use crate::protection::Protection;
 use crate::setting::TOKEN_MS;
@@ -34,6 +34,9 @@ const LONG_WORK_MS: u64 = 400;
 
 /// A plan that failed is made again after `cluster-recheck-interval` at the latest.
 const PLAN_RETRY_MS: u64 = 15_000;
+
+/// The time in which a supervisor replaces an executor that was killed.
+const RESTART_EXECUTOR_MS: u64 = 100;
 
 /// Between two attempts to reach an executor that is away.
 const DIAL_HANDS_MS: u64 = 20;
@@ -85,6 +88,7 @@ impl World {
             met: Default::default(),
             worked_at: now,
             left_in_order: None,
+            is_withdrawn: false,
             group_due: 0,
             group_wake: u64::MAX,
             frozen_until: 0,
@@ -224,11 +228,19 @@ impl World {
         }
     }
 
+    /// Lets the loop pretend to be stuck, or ends that.
+    fn withdraw(&mut self, node: NodeId, life: u64, is_withdrawn: bool) {
+        self.note(|| format!("n{node} suspends its heartbeats: {is_withdrawn}"));
+        let Some(daemon) = self.daemon_of(node, life) else { return };
+        daemon.is_withdrawn = is_withdrawn;
+        self.after(if is_withdrawn { STUCK_MS } else { 0 }, Happening::LoopChecked { node, life });
+    }
+
     /// Stops the heartbeats while the loop is stuck.
     pub(crate) fn check_loop(&mut self, node: NodeId, life: u64) {
         let now = self.now;
         if let Some(daemon) = self.daemon_of(node, life) {
-            let is_stuck = daemon.stalled_until > now;
+            let is_stuck = daemon.stalled_until > now || daemon.is_withdrawn;
             self.group_event(node, Event::Stuck(is_stuck));
         }
     }
@@ -326,8 +338,14 @@ impl World {
                     }
                     self.command_executor(node, command);
                 }
-                Output::PingExecutor => self.input(node, life, Input::ExecutorResponded),
-                Output::RestartExecutor | Output::TestOwnPort | Output::SuspendHeartbeats(_) => {}
+                Output::PingExecutor => self.after(1, Happening::ExecutorPinged { node, life }),
+                Output::RestartExecutor => self.kill_executor(node, RESTART_EXECUTOR_MS),
+                Output::TestOwnPort => {
+                    let is_open = !matches!(self.host(node).hang, Some((Hang::Messages, _)));
+                    let input = Box::new(Input::OwnPortTested { is_open });
+                    self.after(1, Happening::Input { node, life, input });
+                }
+                Output::SuspendHeartbeats(suspends) => self.withdraw(node, life, suspends),
                 Output::Reply { id, outcome } => self.replied(node, id, &outcome),
                 Output::Plan { plan, document, now } => {
                     self.plan(node, life, plan, &document, now);

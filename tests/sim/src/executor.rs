@@ -64,6 +64,9 @@ impl World {
             took_up.push(Event::TakenUp { call_id, operation, ran_ms: now - began });
         }
         self.note(|| format!("n{node} executor starts"));
+        if let Some(authority) = self.host(node).stored_authority {
+            self.executor_event(node, Event::StoredAuthority(authority));
+        }
         for (resource, started) in started {
             self.executor_event(node, Event::Remembered { resource, started });
         }
@@ -206,7 +209,9 @@ impl World {
                         None => host.started.remove(&resource),
                     };
                 }
-                Effect::StoreAuthority(_) => {}
+                Effect::StoreAuthority(authority) => {
+                    self.host(node).stored_authority = Some(authority)
+                }
                 Effect::Log { text, .. } => self.note(|| format!("n{node} executor: {text}")),
             }
         }

@@ -3,13 +3,10 @@
 use model::{NodeId, ResourceId};
 
 use crate::client::Wish;
-use crate::host::Hang;
+use crate::host::{Hang, STUCK_MS};
 use crate::invariants::healthy_node::Harm;
 use crate::setting::{Fencing, RESOURCES, TOKEN_MS};
 use crate::world::{Happening, World};
-
-/// A node daemon whose loop hangs for longer stops its heartbeats.
-const STUCK_MS: u64 = 5_000;
 
 /// A fault of one node, or an action of the operator on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -304,11 +301,6 @@ impl World {
     }
 
     fn drop_messages(&mut self, node: NodeId) {
-        if self.setting.nodes == 2 {
-            // neither node of a pair gets the messages of the other one
-            let other = self.any_other_node(node);
-            self.causes.touch(other);
-        }
         let cuts = self.mute(node);
         if self.may_hang_for_ever() && self.host(node).powered && self.chance.permille(400) {
             self.host(node).hang = Some((Hang::Messages, self.now));

@@ -15,6 +15,9 @@ use crate::devices::Device;
 use crate::disk::Disk;
 use crate::setting::Fencing;
 
+/// A node daemon whose loop hangs for longer stops its heartbeats.
+pub(crate) const STUCK_MS: u64 = 5_000;
+
 /// See the module.
 #[derive(Debug)]
 pub(crate) struct Host {
@@ -40,6 +43,8 @@ pub(crate) struct Host {
     pub(crate) changed_at: u64,
     /// The highest authority that an executor has accepted in this boot, by the simulator's account.
     pub(crate) highest: Authority,
+    /// The authority that the executor has stored for its successor in this boot.
+    pub(crate) stored_authority: Option<Authority>,
     pub(crate) boot: BootId,
     /// Counts boots, so that what was meant for an earlier one is recognised.
     pub(crate) boots: u64,
@@ -120,6 +125,8 @@ pub(crate) struct DaemonLife {
     pub(crate) worked_at: u64,
     /// The loop has ended because the node leaves; `true` if it leaves in order.
     pub(crate) left_in_order: Option<bool>,
+    /// The node has stopped its heartbeats on purpose.
+    pub(crate) is_withdrawn: bool,
     /// When the group must hear a tick.
     pub(crate) group_due: u64,
     /// The earliest wake-up that is queued.
@@ -195,6 +202,7 @@ impl Host {
             failed_stops: BTreeSet::new(),
             changed_at: 0,
             highest: Authority::default(),
+            stored_authority: None,
             boot: BootId(0),
             boots: 0,
             disk: Disk::default(),

@@ -80,6 +80,7 @@ impl World {
         host.stops_fail = false;
         host.failed_stops.clear();
         host.highest = Authority::default();
+        host.stored_authority = None;
         host.sbd.power_off();
         host.disk.power_lost(&mut chance);
         if let Some((Hang::Messages, _)) = host.hang.take() {

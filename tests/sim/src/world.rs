@@ -125,6 +125,11 @@ pub(crate) enum Happening {
         token: Token,
         outcome: Box<Outcome>,
     },
+    /// The executor gets a ping of its node daemon.
+    ExecutorPinged {
+        node: NodeId,
+        life: u64,
+    },
     /// The device of a fence agent acts.
     DeviceActs {
         agent: u64,
@@ -367,6 +372,10 @@ impl World {
             Happening::Exited { node, life, token, outcome } => {
                 self.agent_exited(node, life, token, *outcome);
             }
+            Happening::ExecutorPinged { node, life } => {
+                let input = Box::new(Input::ExecutorResponded);
+                self.after(1, Happening::Input { node, life, input });
+            }
             Happening::DeviceActs { agent } => self.device_acts(agent),
             Happening::FenceAgentEnds { agent, succeeds } => {
                 let result = if succeeds { Ok("done".into()) } else { Err("timed out".into()) };
@@ -402,6 +411,7 @@ impl World {
             }
             Happening::ToExecutor { node, .. }
             | Happening::ExecutorWake { node, .. }
+            | Happening::ExecutorPinged { node, .. }
             | Happening::Exited { node, .. } => {
                 self.hosts.get(node)?.executor.as_ref()?.frozen_until
             }
