@@ -69,8 +69,17 @@ impl Controller {
         let early_results = &mut transition.early_results;
         // the scheduler orders no shutdown and no promotion after probes, so the probes are sent first
         let mut has_postponed = false;
+        // Until their probes end, the resources of a restarted executor look stopped. The plan may move
+        // other resources because of that, so their stops wait for the probes.
+        let restarted = self.members.with_new_executor();
+        let may_be_needless = |action: &GraphAction| {
+            use AgentAction::{Demote, MigrateTo, Stop};
+            !restarted.is_empty() && matches!(action.task, Task::Agent(Stop | Demote | MigrateTo))
+        };
         transition.runner.fire_all(&limits, |action| {
-            if matches!(action.task, Task::Shutdown | Task::Agent(AgentAction::Promote)) {
+            if matches!(action.task, Task::Shutdown | Task::Agent(AgentAction::Promote))
+                || may_be_needless(action)
+            {
                 has_postponed = true;
                 return Began::NotYet;
             }
@@ -78,7 +87,11 @@ impl Controller {
         });
         if has_postponed {
             let status = &mut None;
+            let is_probing = self.duty() == Duty::Dc && self.is_probing(&restarted);
             transition.runner.fire_all(&limits, |action| {
+                if is_probing && may_be_needless(action) {
+                    return Began::NotYet;
+                }
                 self.begin(now, number, action, early_results, status, out)
             });
         }
@@ -96,12 +109,24 @@ impl Controller {
             Self::journal(now, what, out);
         }
         let is_whole = failed == 0 && transition.runner.aborted().is_none();
+        if is_whole && self.is_idle() {
+            self.members.note_probed(&restarted);
+        }
         let circle = if is_whole { transition.runner.circle() } else { Vec::new() };
         self.planning.note_circle(circle.into_iter().filter_map(describe).collect());
         self.forget_probed(now, out);
         if let Some(reason) = transition.follow_up {
             self.want_plan(now, Urgency::Soon, reason);
         }
+    }
+
+    /// Returns `true` if a probe is under way on one of `nodes`.
+    fn is_probing(&self, nodes: &[NodeId]) -> bool {
+        self.in_flight.iter().any(|(key, _)| {
+            nodes.contains(&key.node)
+                && key.is(&AgentAction::Monitor)
+                && key.operation.interval_ms == 0
+        })
     }
 
     fn limits(&self, transition: &Transition) -> Limits {

@@ -38,6 +38,8 @@ pub(in crate::core) struct MemberState {
     fault: Option<Fault>,
     /// The highest report recorded, and from which executor: each one counts from the beginning.
     heard: (Option<ExecutorId>, u64),
+    /// Its executor was restarted, and no plan has found out since what runs there.
+    has_new_executor: bool,
     /// Its executor refuses for want of quorum: nothing is sent before that.
     held_until: Option<Monotonic>,
     /// The log says it left; only its going is waited for.
@@ -119,6 +121,7 @@ impl MemberState {
     pub(in crate::core) fn answered(&mut self, executor: ExecutorId) -> bool {
         let first = !self.answers();
         if self.heard.0 != Some(executor) {
+            self.has_new_executor = self.heard.0.is_some();
             self.heard = (Some(executor), 0);
         }
         (self.joined, self.silent, self.asked) = (true, false, None);
@@ -161,6 +164,7 @@ impl Members {
             silent: false,
             fault: None,
             heard: before.map_or((None, 0), |state| state.heard),
+            has_new_executor: before.is_some_and(|state| state.has_new_executor),
             held_until: None,
             dismissed: false,
         };
@@ -205,6 +209,21 @@ impl Members {
     /// Tells whether a node's history is known and it still answers.
     pub(in crate::core) fn answers(&self, node: NodeId) -> bool {
         self.get(node).is_some_and(MemberState::answers)
+    }
+
+    /// Returns the members that answer with a restarted executor whose resources are not probed yet.
+    pub(in crate::core) fn with_new_executor(&self) -> Vec<NodeId> {
+        let found = self.all().filter(|(_, member)| member.has_new_executor && member.answers());
+        found.map(|(node, _)| node).collect()
+    }
+
+    /// Notes that the resources of these members are probed.
+    pub(in crate::core) fn note_probed(&mut self, nodes: &[NodeId]) {
+        for node in nodes {
+            if let Some(member) = self.asked.get_mut(node) {
+                member.has_new_executor = false;
+            }
+        }
     }
 
     /// Tells whether every member has answered, or has had its time to.

@@ -479,3 +479,27 @@ fn a_cleanup_skips_a_resource_that_a_probe_found_active() {
         assert_eq!(world.entry("web_last_0").is_some(), is_kept);
     }
 }
+
+#[test]
+fn a_stop_waits_for_the_probes_of_a_restarted_executor() {
+    for (probe_rc, expected) in [(0, &[][..]), (7, &["stop web on ser3"][..])] {
+        let mut world = World::formed();
+        let (generation, term) = (model::Generation(1), model::Term(1));
+        let report = model::ExecutorReport::History {
+            authority: model::Authority { generation, term, sequence: 0 },
+            boot: world.boot(NodeId(2)),
+            executor: model::ExecutorId(99),
+            records: Vec::new(),
+        };
+        let plan = [operation(1, "stop", 3, 0, &[]), operation(2, "monitor", 2, 0, &[])];
+        world.graphs.push_back(graph(&plan.concat()));
+        world.tell(Event::Executor { node: NodeId(2), report });
+        world.tell(Event::Replan { reason: "test".into() });
+        world.pass(10);
+        let probe = world.one();
+        assert_eq!(probe.node, "ser2");
+        world.ends(&probe, probe_rc);
+        world.pass(10);
+        assert_eq!(world.sent(), expected, "the probe ended with {probe_rc}");
+    }
+}
