@@ -519,7 +519,9 @@ impl World {
         if core.executor_link.is_some() {
             return;
         }
-        if self.host(node).executor.is_none() {
+        // the link is up only when the executor has responded
+        let now = self.now;
+        if self.host(node).executor.as_ref().is_none_or(|executor| executor.frozen_until > now) {
             return self.dial_executor_later(node);
         }
         if let Some(core) = self.daemon_of(node, life) {

@@ -287,6 +287,15 @@ impl World {
         for (from, to) in &cuts {
             self.cut(*from, *to);
         }
+        // several cuts together can part a node from the majority although none was aimed at it
+        let ids = self.ids();
+        for node in ids.iter().copied() {
+            let reached =
+                ids.iter().filter(|to| !self.is_cut(node, **to) && !self.is_cut(**to, node));
+            if 2 * reached.count() <= ids.len() {
+                self.causes.touch(node);
+            }
+        }
         let end = match fault {
             Fault::CableOutForToken => self.draw_end(TOKEN_MS - 200, TOKEN_MS + 150),
             _ => self.draw_end(200, 9_000),

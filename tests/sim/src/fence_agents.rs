@@ -120,9 +120,10 @@ impl World {
                 self.power_off(target, "both supplies are off");
             }
             Device::Storage => {
+                let now = self.now;
+                self.host(target).cut_off_at.get_or_insert(now);
                 if std::mem::take(&mut self.host(target).has_storage) {
                     self.note(|| format!("n{target} is cut off from the storage"));
-                    self.host(target).cut_off_at = Some(self.now);
                     self.count_fencing(target);
                 }
             }

@@ -32,7 +32,7 @@ pub(crate) struct Wire {
 
 impl World {
     pub(crate) fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
-        self.cut.contains(&(from, to))
+        self.cut.contains_key(&(from, to))
     }
 
     /// Returns `true` if no messages get through in a direction.
@@ -180,7 +180,9 @@ impl World {
 
     /// Cuts a direction: what is said meanwhile is held up, and a cut that lasts breaks the link.
     pub(crate) fn cut(&mut self, from: NodeId, to: NodeId) {
-        if !self.cut.insert((from, to)) {
+        let faults = self.cut.entry((from, to)).or_default();
+        *faults += 1;
+        if *faults > 1 {
             return;
         }
         self.note(|| format!("cut: n{from} to n{to}"));
@@ -219,10 +221,13 @@ impl World {
         }
     }
 
-    /// Ends cuts.
+    /// Ends one fault in each of these directions.
     pub(crate) fn mend(&mut self, directions: &[(NodeId, NodeId)]) {
         for (from, to) in directions.iter().copied() {
-            if self.cut.remove(&(from, to)) {
+            let Some(faults) = self.cut.get_mut(&(from, to)) else { continue };
+            *faults -= 1;
+            if *faults == 0 {
+                self.cut.remove(&(from, to));
                 self.note(|| format!("mended: n{from} to n{to}"));
                 self.release(from, to);
             }

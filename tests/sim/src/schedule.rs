@@ -122,7 +122,8 @@ impl World {
     pub(crate) fn calm_down(&mut self) {
         self.note(|| "calm".to_owned());
         self.calm = true;
-        let cuts: Vec<_> = self.cut.iter().copied().collect();
+        self.cut.values_mut().for_each(|faults| *faults = 1);
+        let cuts: Vec<_> = self.cut.keys().copied().collect();
         self.mend(&cuts);
         for node in self.ids() {
             let host = self.host(node);

@@ -202,8 +202,8 @@ pub struct World {
     numbers: u64,
     pub(crate) hosts: BTreeMap<NodeId, Host>,
     pub(crate) wires: BTreeMap<(NodeId, NodeId), Wire>,
-    /// Which directions carry nothing.
-    pub(crate) cut: BTreeSet<(NodeId, NodeId)>,
+    /// The directions that carry nothing, each with the number of faults that cut it.
+    pub(crate) cut: BTreeMap<(NodeId, NodeId), u32>,
     /// The directions that carry only heartbeats.
     pub(crate) muted: BTreeSet<(NodeId, NodeId)>,
     /// The fence agents that run.
@@ -241,7 +241,7 @@ impl World {
             hosts: ids.iter().map(|id| (*id, host())).collect(),
             setting,
             wires: BTreeMap::new(),
-            cut: BTreeSet::new(),
+            cut: BTreeMap::new(),
             muted: BTreeSet::new(),
             agents: BTreeMap::new(),
             devices_fail_until: 0,

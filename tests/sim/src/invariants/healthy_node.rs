@@ -8,6 +8,7 @@
 //! - Until the cluster has settled for the first time, all nodes count as touched. A node that is
 //!   late for the first start is fenced by design.
 //! - A fault between two equal sides touches both, because nobody can tell which side has it.
+//! - Cuts touch each node that they part from the majority. The others cannot tell it from a lost one.
 //! - With watchdogs only, a node without quorum must reset itself. If faults have touched half of the
 //!   nodes, they touch all.
 //! - Each further fault, on any node, permits one more fencing of a touched node. It may have

@@ -5,7 +5,8 @@
 //! left in order with running resources.
 //!
 //! Exemptions: a node that is cut off from the storage is fenced. With `stonith-enabled=false` or
-//! with watchdogs only, no device confirms anything, so a node counts as stopped once it is off.
+//! with watchdogs only, no device confirms anything, so a node counts as stopped once it is off. The same
+//! holds with a device on the wrong outlet, whose false confirmation nobody can detect for such a node.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +36,8 @@ pub(crate) fn check(
         }
         // nobody can know that a lost node is off, unless it was fenced or has come back
         let came_back = host.powered && view.has_boot(*there, host.boot);
-        let has_device = !matches!(fencing, Fencing::Disabled | Fencing::Watchdog);
+        let has_device =
+            !matches!(fencing, Fencing::Disabled | Fencing::Watchdog | Fencing::WrongOutlet);
         if has_device && !came_back && host.lost_with.contains(resource) {
             return Err(format!(
                 "invariant 2: a start of {resource} is sent to n{target}, and n{there} was lost \
