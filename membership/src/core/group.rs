@@ -481,12 +481,17 @@ impl Group {
                 all.views.insert(*node, view);
             }
             for (other, theirs) in taken.range(..node) {
+                // Only members of one view accuse each other. A doubt that depended on this node's view
+                // alone would make it prefer another set than its peers do, and no view would form.
+                let are_together = in_view(node)
+                    && in_view(other)
+                    && self.view_of(contact) == self.view_of(theirs);
                 match (says(contact, *other), says(theirs, *node)) {
                     (true, true) => all.connect(*node, *other),
-                    (true, false) if in_view(node) && in_view(other) => {
+                    (true, false) if are_together => {
                         all.doubted.insert(in_doubt(*node, *other));
                     }
-                    (false, true) if in_view(node) && in_view(other) => {
+                    (false, true) if are_together => {
                         all.doubted.insert(in_doubt(*other, *node));
                     }
                     (false, false) | (true, false) | (false, true) => {}
