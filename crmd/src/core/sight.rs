@@ -8,6 +8,7 @@ use model::{AgentAction, NodeId};
 use super::controller::Controller;
 use super::entry::RecordState;
 use super::history::find_mut;
+use super::interface::Duty;
 use super::state::{QuarantineStage, SHUTDOWN};
 use super::status::{self, Presence, StatusChange};
 use super::unresponsive::Treatment;
@@ -59,6 +60,16 @@ impl Controller {
             let (name, presence) = (self.name(node), Presence::Down);
             status::apply(section, &StatusChange::ForgetHistory { node });
             status::apply(section, &StatusChange::Node { node, name, presence });
+        }
+        if self.duty() == Duty::Coordinator
+            && !self.view.quorate
+            && self.config.options().no_quorum_policy == "stop"
+        {
+            // a stop here must not wait for a stop on a node that this side can neither reach nor fence
+            let absent = self.nodelist.keys().filter(|node| !self.view.members.contains_key(*node));
+            for node in absent.copied().filter(|node| self.history_of(*node).is_some()) {
+                status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
+            }
         }
         for (node, resource) in self.found_stopping() {
             if self.clone_of(resource).is_none() && self.is_active_elsewhere(node, resource) {

@@ -503,3 +503,25 @@ fn a_stop_waits_for_the_probes_of_a_restarted_executor() {
         assert_eq!(world.sent(), expected, "the probe ended with {probe_rc}");
     }
 }
+
+#[test]
+fn without_quorum_no_stop_waits_for_a_resource_on_a_lost_node() {
+    let mut world = World::formed();
+    world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
+    world.tell(Event::Replan { reason: "test".into() });
+    world.pass(10);
+    let start = world.one();
+    world.ends(&start, 0);
+    world.see(&[1], false);
+    let (generation, term) = (model::Generation(1), model::Term(1));
+    world.tell(Event::TakeOver {
+        duty: crate::core::interface::Duty::Coordinator,
+        generation,
+        term,
+    });
+    world.pass(10);
+    let input = &world.asked.last().unwrap().1;
+    assert_eq!(input.get("have-quorum"), Some("0"));
+    assert!(!is_active(input.at(&["status"]).unwrap(), NodeId(2), "web"));
+    assert!(is_active(world.controller.status(), NodeId(2), "web"), "the status still shows it");
+}
