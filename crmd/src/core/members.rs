@@ -377,6 +377,10 @@ impl Controller {
         self.emit(StatusChange::History { node, boot, executor, records: records.clone() }, out);
         let adopted = self.take_in_operations(now, node, &records, asked_at, out);
         self.propose_active(now, node, boot, first, out);
+        if first && self.members.is_leaving(node) && self.attributes.get(node, SHUTDOWN).is_none() {
+            // it asked while its former boot was being fenced, and the confirmation cleared its attributes
+            self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
+        }
         if first {
             Self::journal(now, What::Joined { node: name.clone(), boot, adopted }, out);
         }

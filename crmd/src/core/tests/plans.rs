@@ -525,3 +525,16 @@ fn without_quorum_no_stop_waits_for_a_resource_on_a_lost_node() {
     assert!(!is_active(input.at(&["status"]).unwrap(), NodeId(2), "web"));
     assert!(is_active(world.controller.status(), NodeId(2), "web"), "the status still shows it");
 }
+
+#[test]
+fn a_request_to_leave_outlasts_the_fencing_of_the_former_boot() {
+    let mut world = World::formed();
+    world.see(&[1, 2], true);
+    world.tell(Event::LeaveAsked { node: NodeId(3) });
+    let boot = Some(world.boot(NodeId(3)));
+    world.tell(Event::Fenced { node: NodeId(3), boot, proof: "rebooted".into() });
+    assert_eq!(world.attribute(3, "shutdown"), None);
+    world.boots.insert(NodeId(3), model::BootId(33));
+    world.see(&[1, 2, 3], true);
+    assert!(world.attribute(3, "shutdown").is_some());
+}
