@@ -67,7 +67,17 @@ impl Fencer {
             }
             Some(_) => {}
             None => {
-                self.fail(copy, "the node daemon that coordinated it was restarted".to_owned(), out)
+                let id = copy.id;
+                self.fail(
+                    copy,
+                    "the node daemon that coordinated it was restarted".to_owned(),
+                    out,
+                );
+                // The copy can arrive before the first view, and its sender holds the target back until it ends.
+                if !self.context.cluster.others().any(|node| node == from) {
+                    let ended = self.context.history.get(id).into_iter().cloned().collect();
+                    out.send(from, Message::Records(ended));
+                }
             }
         }
     }
