@@ -31,6 +31,11 @@ impl NodeCore {
                 self.leaving.forget(*node);
             }
         }
+        let is_partial = (2..self.settings.nodelist.len()).contains(&view.members.len());
+        if view.quorate && !self.view.quorate && is_partial {
+            // This node was itself apart from the majority. The missing nodes may be a heartbeat behind.
+            self.listening.begin(now.monotonic, self.settings.token_ms);
+        }
         self.tell_consensus(now, raft::Event::View(view.clone()));
         self.tell_attributes(now, attributes::Event::View(view.clone()));
         self.see(now, view, out);

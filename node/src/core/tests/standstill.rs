@@ -68,3 +68,18 @@ fn a_fencing_whose_delay_ends_during_a_standstill_waits_for_a_token() {
         assert_eq!(cluster.fenced.is_empty(), is_back, "{:?}", cluster.fenced);
     }
 }
+
+#[test]
+fn a_side_that_has_just_regained_quorum_listens_before_it_fences() {
+    let third = NodeId(3);
+    for (away_ms, fencings) in [(TOKEN_MS - 100, 0), (5 * TOKEN_MS, 1)] {
+        let mut cluster = Cluster::with(3, FENCED, &["a", "b", "c"]);
+        for node in [ME, PEER, third] {
+            cluster.view(&[node], false);
+        }
+        cluster.run(TOKEN_MS);
+        cluster.view(&[ME, PEER], true);
+        cluster.run(away_ms);
+        assert_eq!(cluster.fenced.len(), fencings, "after {away_ms} ms");
+    }
+}
