@@ -216,6 +216,7 @@ impl World {
         let rejoined = joined.iter().map(|m| m.id).find(|id| daemon.met.contains_key(id));
         daemon.met.extend(joined.iter().map(|m| (m.id, m.incarnation)));
         daemon.view_at = now;
+        let is_current = daemon.group.view() == Some(view);
         self.counts.merges += u64::from(merges && view.lowest() == Some(node));
         if let Some(other) = rejoined {
             self.reach(Step::Rejoin, node, other);
@@ -223,8 +224,10 @@ impl World {
         for other in lost {
             self.break_wire(node, other);
             self.reach(Step::LossSeen, node, other);
-            let outcome = self.causes.check_view(node, view, other);
-            self.hold(outcome);
+            if is_current {
+                let outcome = self.causes.check_view(node, view, other);
+                self.hold(outcome);
+            }
         }
     }
 

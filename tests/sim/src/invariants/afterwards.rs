@@ -21,6 +21,7 @@ pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>) -> bool {
     let follows = |core: &NodeCore| core.dc() == Some(dc) && core.view() == leader.view();
     leader.controller().duty() == Duty::Dc
         && leader.controller().is_idle()
+        && leader.fencer().targets().next().is_none()
         && hosts.iter().all(|(node, host)| leader.view().has_boot(*node, host.boot))
         && hosts.keys().all(|node| daemon(node).is_some_and(follows))
 }

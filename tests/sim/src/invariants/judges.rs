@@ -3,8 +3,11 @@
 //! Such a node must not run a fence agent against a node that no fault has touched. Nor may it form a
 //! view with quorum that excludes such a node.
 //!
-//! Exemption: views of a pair are not checked. Each node has quorum alone there, so a node that wakes
-//! may have a view of its own until the two merge.
+//! Exemptions:
+//! - Views of a pair are not checked. Each node has quorum alone there, so a node that wakes may have a
+//!   view of its own until the two merge.
+//! - A view that is replaced before the loop takes it is not checked. A node that wakes passes through
+//!   such views while it reads old heartbeats.
 
 use model::{NodeId, View};
 
