@@ -7,6 +7,9 @@
 //! A pair without a connection has no majority and no DC. There, a node that cannot even connect to its own port
 //! knows that it is the faulty one. It stops its heartbeats, so that the other node fences it. If both nodes reach
 //! their own ports, nobody can tell which one is healthy, and neither is fenced.
+//!
+//! A node with sbd does the same in a cluster of any size. A watchdog resets a member only if that member hears of
+//! its fencing, which needs a connection.
 
 use crmd::core::interface::{Duty, Fault};
 use crmd::core::{self as controller, Now};
@@ -57,7 +60,8 @@ impl NodeCore {
                 self.give_up_requests(now, node, out);
             }
         }
-        let is_cut_off = self.is_pair() && self.pings.late_peers().next().is_some();
+        let must_judge_itself = self.is_pair() || self.fencer.is_guarded();
+        let is_cut_off = must_judge_itself && self.pings.late_peers().next().is_some();
         if is_cut_off || self.withdrawal == Withdrawal::Withdrawn {
             out.push(Output::TestOwnPort);
         }
