@@ -80,8 +80,11 @@ impl Controller {
             // The probes are ordered after the unfencing. They run without it.
             Some(Began::Done)
         } else {
-            // A coordinator cannot read in the log whether the other side has fenced this node.
-            let is_in_doubt = self.duty() == Duty::Coordinator && self.may_run_anything(node);
+            // A coordinator cannot read in the log whether the other side has fenced this node, or is doing so
+            // now. It starts nothing, so the unfencing can wait for a DC, unless quorum is to be ignored.
+            let starts = !self.view.quorate && self.config.options().ignores_quorum();
+            let is_in_doubt =
+                self.duty() == Duty::Coordinator && (!starts || self.may_run_anything(node));
             (!member.has_joined() || is_in_doubt).then_some(Began::Failed)
         }
     }

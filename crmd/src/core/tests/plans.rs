@@ -538,3 +538,27 @@ fn a_request_to_leave_outlasts_the_fencing_of_the_former_boot() {
     world.see(&[1, 2, 3], true);
     assert!(world.attribute(3, "shutdown").is_some());
 }
+
+#[test]
+fn only_a_dc_unfences_an_empty_node() {
+    use crate::core::interface::Duty;
+    use crate::core::testing::{cluster_event, fence_requests};
+
+    let unfencing = cluster_event(1, "stonith", 1)
+        .replace("</crm_event>", "<attributes CRM_meta_stonith_action=\"on\"/></crm_event>");
+    let cases = [(Duty::Dc, true, 1), (Duty::Coordinator, true, 0), (Duty::Coordinator, false, 0)];
+    for (duty, quorate, requests) in cases {
+        let mut world = World::formed();
+        world.see(&[1], quorate);
+        world.tell(Event::TakeOver {
+            duty,
+            generation: model::Generation(1),
+            term: model::Term(2),
+        });
+        world.pass(10);
+        world.graphs.push_back(graph(&unfencing));
+        world.tell(Event::Replan { reason: "test".into() });
+        world.pass(10);
+        assert_eq!(fence_requests(&world).len(), requests, "{duty:?}, quorate: {quorate}");
+    }
+}
