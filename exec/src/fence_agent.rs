@@ -3,9 +3,9 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use model::secret::Scrubber;
 use model::Paths;
 use model::fence_agent::{SBD_PLUGIN, WATCHDOG};
+use model::secret::Scrubber;
 
 use crate::environment::agent_environment;
 use crate::program::{Ending, Finished, Program};

@@ -232,7 +232,7 @@ impl NodeCore {
             return Outcome::refused(ExitCode::Unsafe, text);
         }
         let has_stopped = self.store.records().get(&node).is_some_and(|record| {
-            let is_empty = record.state == RecordState::Clean;
+            let is_empty = record.state == RecordState::Clean && record.left_running.is_empty();
             is_empty && Some(record.boot) == target.boot
         });
         let event = match has_stopped {

@@ -41,8 +41,11 @@ impl World {
         let agent = self.number();
         let host = self.host(by);
         let boots = host.boots;
-        host.fence_runs
-            .extend(call.origin.clone().map(|origin| (run, FenceRun { origin, result: None })));
+        host.fence_runs.extend(
+            call.origin.clone().map(|origin| {
+                (run, FenceRun { origin, timeout_ms: call.timeout_ms, result: None })
+            }),
+        );
         self.agents
             .insert(agent, AgentRun { by, boots, run, device, target, switches_on, deadline });
         let longest = if unfences { UNFENCE_MS } else { self.setting.device_ms };
@@ -182,9 +185,11 @@ impl World {
     /// Tells a new node daemon about the fence agents of earlier ones.
     pub(crate) fn inherit_fence_agents(&mut self, node: NodeId, life: u64) {
         let runs = self.host(node).fence_runs.clone();
-        for (run, FenceRun { origin, result }) in runs {
+        for (run, FenceRun { origin, timeout_ms, result }) in runs {
             let ended = result.map(|result| Input::FenceAgentEnded { run, result });
-            for input in [Input::FenceAgentInherited { run, origin }].into_iter().chain(ended) {
+            for input in
+                [Input::FenceAgentInherited { run, origin, timeout_ms }].into_iter().chain(ended)
+            {
                 self.after(0, Happening::Input { node, life, input: Box::new(input) });
             }
         }

@@ -154,6 +154,7 @@ pub(crate) struct ExecutorLife {
 #[derive(Clone, Debug)]
 pub(crate) struct FenceRun {
     pub(crate) origin: CallOrigin,
+    pub(crate) timeout_ms: u64,
     pub(crate) result: Option<Result<String, String>>,
 }
 
