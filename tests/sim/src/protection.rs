@@ -55,17 +55,8 @@ impl Protection {
 
     /// Tells whether the cluster of a seed has what it protects from.
     pub fn matters_to(self, seed: u64) -> bool {
-        let Setting { fencing, nodes, .. } = Setting::draw(&mut Chance::new(seed));
-        match self {
-            Self::Silence => fencing == Fencing::WrongOutlet,
-            Self::Safeguard(Safeguard::UnfenceAfterStop) => fencing == Fencing::Storage,
-            Self::Safeguard(Safeguard::IsolatedNodeAbstains) => nodes > 2,
-            Self::Safeguard(Safeguard::PausedNodeListens) => nodes == 2,
-            Self::Safeguard(Safeguard::TieBreakerHandover) => {
-                nodes == 2 && fencing == Fencing::Watchdog
-            }
-            _ => true,
-        }
+        self != Self::Silence
+            || Setting::draw(&mut Chance::new(seed)).fencing == Fencing::WrongOutlet
     }
 
     /// Returns the safeguard that must be disabled to remove this protection.
