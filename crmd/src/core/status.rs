@@ -133,6 +133,9 @@ pub fn apply(status: &mut Element, change: &StatusChange) {
         }
         StatusChange::Operation { node, record, migration } => {
             let state = node_state(status, *node);
+            if is_cancellation(record) && history_of(state, record.resource.as_str()).is_none() {
+                return;
+            }
             let name = state.get("uname").unwrap_or_default().to_owned();
             let resource = resource_of(state, record);
             history::fold(resource, record, &name, migration.as_ref(), false);
@@ -225,6 +228,9 @@ fn set_history(state: &mut Element, boot: BootId, executor: ExecutorId, records:
     let mut resources = Element::new("lrm_resources");
     let mut by_id = BTreeMap::<&ResourceId, Element>::new();
     for record in oldest_first {
+        if is_cancellation(record) && !by_id.contains_key(&record.resource) {
+            continue;
+        }
         let resource = by_id.entry(&record.resource).or_insert_with(|| new_resource(record));
         history::fold(resource, record, &name, None, true);
     }
@@ -286,6 +292,12 @@ pub(super) fn same_history(one: Option<&Element>, other: Option<&Element>) -> bo
 
 fn is_last_failure(entry: &Element) -> bool {
     entry.id().is_some_and(|id| id.ends_with("_last_failure_0"))
+}
+
+/// A cancellation must not begin a history. A restarted executor does not know the agent of the operation, and the
+/// scheduler restarts a resource whose history names another agent.
+fn is_cancellation(record: &OpRecord) -> bool {
+    record.status == model::ExecStatus::Cancelled
 }
 
 fn new_resource(record: &OpRecord) -> Element {

@@ -145,3 +145,20 @@ fn each_resource_has_one_history_in_the_order_of_ids_also_in_a_section_that_had_
     apply(&mut status, &StatusChange::ForgetResource { node, resource });
     assert_eq!(ids(&status), ["d1 1", "d3 1"]);
 }
+
+#[test]
+fn the_cancellation_of_an_unknown_monitor_leaves_no_history_without_an_agent() {
+    let mut cancelled = record("web", "monitor", 10_000, 0, -1);
+    cancelled.status = model::ExecStatus::Cancelled;
+    cancelled.agent.class.clear();
+    cancelled.agent.kind.clear();
+    let probe = record("web", "monitor", 0, 0, 1);
+    let node = NodeId(1);
+    let operation = |record: &OpRecord| StatusChange::Operation {
+        node,
+        record: record.clone(),
+        migration: None,
+    };
+    let expected = after(&[member(1, "ser1"), operation(&probe)]);
+    assert_eq!(after(&[member(1, "ser1"), operation(&cancelled), operation(&probe)]), expected);
+}
