@@ -207,6 +207,9 @@ impl Controller {
         if let Some(as_wanted) = early_results.get(&key) {
             return if *as_wanted { Began::Done } else { Began::Failed };
         }
+        if starts && resource.class != "stonith" && self.has_unknown_member() {
+            return Began::NotYet;
+        }
         if !key.is_cancellation && self.is_busy(key.node, &key.resource) {
             return Began::NotYet;
         }

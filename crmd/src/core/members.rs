@@ -387,9 +387,15 @@ impl Controller {
         for record in failures {
             self.count_failure(now, node, &record, out);
         }
+        let has_changed =
+            !status::same_history(before.as_deref(), self.history_of(node).as_deref());
+        if first || has_changed {
+            // A plan that is being made could start or promote what is active on this node.
+            self.planning.discard_answer();
+        }
         if first {
             self.want_plan(now, Urgency::Soon, format!("{name} joined"));
-        } else if !status::same_history(before.as_deref(), self.history_of(node).as_deref()) {
+        } else if has_changed {
             self.want_plan(now, Urgency::Soon, format!("{name} told its history again"));
         }
         self.continue_reunion(now, node, out);
@@ -468,6 +474,16 @@ impl Controller {
             let left_running = self.unprobed(node, boot);
             self.propose(now, NodeRecord { watchdog, left_running, ..record }, out);
         }
+    }
+
+    /// Returns `true` if a member may run resources and has not told this DC its history. A former DC may have started
+    /// or promoted anything there. The member answers, or is fenced after the deadline for unresponsive members.
+    pub(super) fn has_unknown_member(&self) -> bool {
+        let is_unknown = |(node, member): (NodeId, &MemberState)| {
+            let record = self.records.get(node);
+            !member.has_joined() && record.is_some_and(|r| r.may_run() && r.boot == member.boot())
+        };
+        self.config.options().fencing && self.members.all().any(is_unknown)
     }
 
     /// Returns a node's part of the status section with its resources.

@@ -125,6 +125,13 @@ impl Planning {
         *self = Self { plans: self.plans, transitions: self.transitions, ..Self::default() };
     }
 
+    /// Voids the answer that the scheduler is working on, however long changes have been delaying plans.
+    pub(in crate::core) fn discard_answer(&mut self) {
+        if let Request::Asked(asked) = &mut self.request {
+            asked.void = true;
+        }
+    }
+
     /// Notes that a plan is needed for a reason, at the latest when it is due.
     pub(in crate::core) fn want(
         &mut self,

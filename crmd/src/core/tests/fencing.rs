@@ -341,3 +341,42 @@ fn a_device_that_calls_a_member_off_is_doubted() {
     let waiting = world.controller.waiting(world.clock());
     assert_eq!(waiting, [Waiting::StillHere { node: "ser2".into() }]);
 }
+
+/// Returns a cluster with fencing whose new DC has not heard the history of `ser3`.
+fn with_unknown_member(graph_of_new_dc: String) -> World {
+    let mut world = World::formed();
+    let config = with_nodes(crate::core::testing::CONFIG).replace("\"false\"", "\"true\"");
+    world.tell(Event::Config(cib::parse(&config).unwrap().into()));
+    world.pass(10);
+    world.histories.remove(&NodeId(3));
+    world.graphs.push_back(graph_of_new_dc);
+    world.lead(2);
+    world
+}
+
+#[test]
+fn a_new_dc_promotes_nothing_before_it_knows_the_history_of_each_member() {
+    let promote = || graph(&operation(1, "promote", 2, 0, &[]));
+    let mut world = with_unknown_member(promote());
+    world.pass(600);
+    assert!(world.graphs.is_empty(), "the plan was made");
+    assert_eq!(world.sent(), [""; 0]);
+    world.histories.insert(NodeId(3), Vec::new());
+    world.graphs.push_back(promote());
+    world.pass(2_000);
+    world.pass(10);
+    assert_eq!(world.sent().len(), 1);
+}
+
+#[test]
+fn a_slow_plan_is_void_when_a_member_has_joined_meanwhile() {
+    let mut world = with_unknown_member(graph(&operation(1, "promote", 2, 0, &[])));
+    world.scheduler = false;
+    world.pass(600);
+    let outdated = world.answer();
+    world.histories.insert(NodeId(3), vec![record("web", "promote", 0, 0, 1)]);
+    world.pass(2_000);
+    assert_eq!(world.node_state(3).0, "member");
+    world.tell(outdated);
+    assert_eq!(world.sent(), [""; 0]);
+}
