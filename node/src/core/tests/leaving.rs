@@ -216,3 +216,14 @@ fn what_cannot_be_stopped_holds_a_leaving_node_for_a_while_and_is_named() {
         assert_eq!(in_order, *node != stuck, "n{node}: the others count on its watchdog otherwise");
     }
 }
+
+#[test]
+fn a_node_record_of_an_earlier_version_leaves_nothing_running_and_is_written_unchanged() {
+    use crmd::core::entry::{NodeRecord, RecordState};
+
+    let record = NodeRecord::new(NodeId(2), model::BootId(7), RecordState::Clean);
+    let boot = serde_json::to_string(&record.boot).unwrap();
+    let earlier = format!(r#"{{"node":2,"boot":{boot},"state":"Clean","proof":""}}"#);
+    assert_eq!(serde_json::from_str::<NodeRecord>(&earlier).unwrap(), record);
+    assert_eq!(serde_json::to_string(&record).unwrap(), earlier);
+}
