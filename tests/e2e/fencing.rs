@@ -157,7 +157,7 @@ fn confirmed_by_mistake(world: &mut World) -> Told {
     world.host(2).mend(0)?;
     world.online(0, 3)?;
     world.until_says(1, "pcs status", &["ser3 was never off"])?;
-    for history in ["pcs stonith history show ser3", "stonith_admin --history ser3"] {
+    for history in ["pcs stonith history show ser3", "stonith_admin --history ser3 --verbose"] {
         world.says(1, history, &["off of ser3 successful (wrong: ser3 was never off"])?;
     }
     world.does(0, "pcs resource create one ocf:test:journal")?;

@@ -94,8 +94,10 @@ fn fenced_through_the_disk(world: &mut World) -> Told {
     // its monitor refuses a plain file, but the device works
     world.until_says(0, "stonith_admin --list ser3", &["disk"])?;
     world.does(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.started(0, "one")?;
+    // The resource can move while the device fails to start on one node after another.
+    world.started(0, "one")?;
     world.until_idle(0)?;
+    let home = world.started(0, "one")?;
     let observer = (home + 1) % 3;
     let name = world.name(home).to_owned();
     // it runs on, and would go on to serve

@@ -61,7 +61,8 @@ impl NodeCore {
             }
         }
         let must_judge_itself = self.is_pair() || self.fencer.is_guarded();
-        let is_cut_off = must_judge_itself && self.pings.late_peers().next().is_some();
+        let is_cut_off = must_judge_itself
+            && (self.pings.late_peers().next().is_some() || self.pings.has_lost_connection());
         if is_cut_off || self.withdrawal == Withdrawal::Withdrawn {
             out.push(Output::TestOwnPort);
         }
@@ -97,7 +98,7 @@ impl NodeCore {
     /// Withdraws a node of a pair that reaches neither its peer nor itself, and brings it back later.
     pub(super) fn own_port_tested(&mut self, now: Monotonic, is_open: bool, out: &mut Vec<Output>) {
         let is_withdrawn = self.withdrawal == Withdrawal::Withdrawn;
-        let is_cut_off = self.pings.late_peers().any(|node| self.pings.is_unreachable(node));
+        let is_cut_off = self.pings.has_lost_connection();
         if is_open && is_withdrawn {
             self.withdrawal = Withdrawal::Returning { until: now + FAILURE_TIMEOUT_MS };
             out.push(Output::SuspendHeartbeats(false));

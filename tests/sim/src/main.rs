@@ -102,6 +102,9 @@ fn main() -> ExitCode {
             }
             let seed = arguments.first + at;
             let removed = arguments.removed.as_ref().map(|(_, protection)| *protection);
+            if removed.is_some_and(|protection| !protection.matters_to(seed)) {
+                continue;
+            }
             let order = Order { seed, steps: arguments.steps, removed, trace: arguments.trace };
             let report = run(order);
             for line in &report.trace {

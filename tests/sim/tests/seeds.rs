@@ -48,7 +48,8 @@ fn a_seed_is_the_same_run_every_time() {
     }
 }
 
-/// Seeds within which a missing protection must be noticed.
+/// Seeds within which a missing protection must be noticed. `.ci/run` searches for the protections that need many
+/// seeds, with an optimised build.
 const NOTICED_WITHIN: u64 = 400;
 
 fn is_noticed(removed: Protection) -> bool {
@@ -71,19 +72,4 @@ fn a_log_that_answers_before_it_has_written_is_noticed() {
 #[test]
 fn a_fence_device_that_lies_is_noticed() {
     assert!(is_noticed(Protection::Proof));
-}
-
-#[test]
-fn a_fence_device_on_the_wrong_outlet_is_noticed() {
-    assert!(is_noticed(Protection::Silence));
-}
-
-#[test]
-fn operations_under_way_that_no_new_dc_hears_of_are_noticed() {
-    assert!(is_noticed(Protection::Adoption));
-}
-
-#[test]
-fn executor_that_forget_what_runs_under_runners_are_noticed() {
-    assert!(is_noticed(Protection::TakingUp));
 }

@@ -39,6 +39,8 @@ pub(in crate::core) struct Pings {
     peers: BTreeMap<NodeId, Peer>,
     /// The last round in which most members did not respond, so that this node may have been the faulty one.
     isolated_at: u64,
+    /// Any member has responded since this node daemon started.
+    has_had_response: bool,
 }
 
 impl Pings {
@@ -75,6 +77,7 @@ impl Pings {
     pub(in crate::core) fn peer_responded(&mut self, node: NodeId) {
         if let Some(peer) = self.peers.get_mut(&node) {
             (peer.responded_at, peer.has_responded) = (self.clock_ms, true);
+            self.has_had_response = true;
         }
     }
 
@@ -108,6 +111,12 @@ impl Pings {
             let startup_ms = if peer.has_responded { 0 } else { STARTUP_MS };
             self.since(peer.responded_at) >= FAILURE_TIMEOUT_MS + startup_ms
         })
+    }
+
+    /// Returns `true` if a member is unreachable, and this node has had a working connection before. A node that has
+    /// never had one could have the same fault after each reboot.
+    pub(in crate::core) fn has_lost_connection(&self) -> bool {
+        self.has_had_response && self.peers.keys().any(|node| self.is_unreachable(*node))
     }
 
     /// Returns `true` if most members, this one included, have responded for as long as a late member needs to fail.
