@@ -140,6 +140,7 @@ impl NodeCore {
         message: PeerMessage,
         out: &mut Vec<Output>,
     ) {
+        self.pings.message_arrived();
         match message {
             PeerMessage::Raft(bytes) => self.tell_consensus(now, raft::Event::Step { from, bytes }),
             PeerMessage::Command(command) => self.take_command(from, command, out),

@@ -39,8 +39,8 @@ pub(in crate::core) struct Pings {
     peers: BTreeMap<NodeId, Peer>,
     /// The last round in which most members did not respond, so that this node may have been the faulty one.
     isolated_at: u64,
-    /// Any member has responded since this node daemon started.
-    has_had_response: bool,
+    /// A message of any other member has arrived since this node daemon started.
+    has_had_message: bool,
 }
 
 impl Pings {
@@ -74,10 +74,13 @@ impl Pings {
         self.executor_responded_at = self.clock_ms;
     }
 
+    pub(in crate::core) fn message_arrived(&mut self) {
+        self.has_had_message = true;
+    }
+
     pub(in crate::core) fn peer_responded(&mut self, node: NodeId) {
         if let Some(peer) = self.peers.get_mut(&node) {
             (peer.responded_at, peer.has_responded) = (self.clock_ms, true);
-            self.has_had_response = true;
         }
     }
 
@@ -116,7 +119,7 @@ impl Pings {
     /// Returns `true` if a member is unreachable, and this node has had a working connection before. A node that has
     /// never had one could have the same fault after each reboot.
     pub(in crate::core) fn has_lost_connection(&self) -> bool {
-        self.has_had_response && self.peers.keys().any(|node| self.is_unreachable(*node))
+        self.has_had_message && self.peers.keys().any(|node| self.is_unreachable(*node))
     }
 
     /// Returns `true` if most members, this one included, have responded for as long as a late member needs to fail.
