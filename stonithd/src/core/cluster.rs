@@ -1,6 +1,6 @@
 //! The nodes of the cluster as the fencer sees them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{BootId, NodeId, NodeName, View};
 
@@ -16,12 +16,21 @@ pub(super) struct Cluster {
     token_ms: u64,
     /// Boots that members have named in their own messages, and that the view does not show yet.
     announced_boots: BTreeMap<NodeId, BootId>,
+    /// Nodes that have connected and are not members yet. They have got the history, so they need its changes.
+    joining: BTreeSet<NodeId>,
 }
 
 impl Cluster {
     pub(super) fn new(me: NodeId) -> Self {
         let (nodes, announced_boots) = (BTreeMap::new(), BTreeMap::new());
-        Self { me, view: View::default(), nodes, token_ms: 0, announced_boots }
+        Self {
+            me,
+            view: View::default(),
+            nodes,
+            token_ms: 0,
+            announced_boots,
+            joining: BTreeSet::new(),
+        }
     }
 
     pub(super) fn set_token(&mut self, token_ms: u64) {
@@ -35,7 +44,20 @@ impl Cluster {
     /// Installs a view and returns the previous one.
     pub(super) fn set_view(&mut self, view: View) -> View {
         self.announced_boots.retain(|node, boot| !view.has_boot(*node, *boot));
+        self.joining.retain(|node| !view.members.contains_key(node));
         std::mem::replace(&mut self.view, view)
+    }
+
+    /// Notes that a node has connected.
+    pub(super) fn connected(&mut self, node: NodeId) {
+        if !self.is_present(node) {
+            self.joining.insert(node);
+        }
+    }
+
+    /// Returns the nodes that must hear of each change of a record.
+    pub(super) fn subscribers(&self) -> impl Iterator<Item = NodeId> {
+        self.others().chain(self.joining.iter().copied())
     }
 
     /// Notes that a member runs in this boot, even if the view still shows an earlier one.

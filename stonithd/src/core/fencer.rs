@@ -293,6 +293,7 @@ impl Fencer {
 
     /// Repeats everything for a member whose connection is new: the old one may have lost messages.
     fn synchronize(&mut self, node: NodeId, out: &mut Outbox<'_>) {
+        self.context.cluster.connected(node);
         let records: Vec<Record> = self.context.history.all().cloned().collect();
         if !records.is_empty() {
             out.send(node, Message::Records(records));

@@ -13,7 +13,10 @@ use crate::core::request::{Action, Request, Target};
 impl Fencer {
     /// Stores a record and sends it to all members.
     pub(super) fn publish(&mut self, record: Record, out: &mut Outbox<'_>) {
-        out.send_to_all(self.context.cluster.others(), &Message::Records(vec![record.clone()]));
+        out.send_to_all(
+            self.context.cluster.subscribers(),
+            &Message::Records(vec![record.clone()]),
+        );
         if self.store(&record, record.id.by == self.me(), out) {
             self.fencing_ended(&record, out);
         }

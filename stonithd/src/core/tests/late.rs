@@ -177,3 +177,15 @@ fn another_member_completes_a_reboot_whose_coordinator_is_lost() {
     world.run(60_000);
     assert_eq!(world.used[2..], ["a on n3 on n1", "a on n3 on n2", "b on n3 on n2"]);
 }
+
+#[test]
+fn a_node_that_connects_before_it_is_a_member_hears_of_the_end_of_a_fencing() {
+    let mut world = World::new(3, &config(ANY, ""));
+    members(&mut world, &[1]);
+    world.takes_ms = 1_000;
+    world.fence(1, request(3, Action::Reboot, true));
+    world.connect(1, 2);
+    assert!(world.is_target(2, 3));
+    world.run(2_000);
+    assert!(!world.is_target(2, 3));
+}
