@@ -186,6 +186,8 @@ impl Jobs {
         if !origin.call.action.ends_boot() && origin.request.as_ref().is_none_or(is_unfencing) {
             out.push(Effect::Stop { run });
         }
+        // The coordinator's repeated call can arrive first. The inherited agent is already carrying it out.
+        self.queue.retain(|job| job.is_running() || job.calls().all(|call| *call != origin.call));
         let state = JobState::Running { run, on_failure: OnFailure::Retry };
         let device = origin.call.device.clone();
         let job = Job::new(&device, Work::Call { origin, adopted: None }, state);

@@ -189,3 +189,18 @@ fn a_node_that_connects_before_it_is_a_member_hears_of_the_end_of_a_fencing() {
     world.run(2_000);
     assert!(!world.is_target(2, 3));
 }
+
+#[test]
+fn a_call_that_is_repeated_before_its_agent_is_inherited_runs_once() {
+    let mut world = acting();
+    let (node, run, call) = world.calls[0].clone();
+    world.withholds_metadata = true;
+    world.restart(2, &config(ANY, ""));
+    world.connect(1, 2);
+    let (origin, timeout_ms) = (call.origin.unwrap(), call.timeout_ms);
+    world.tell(node, Event::Inherited { run, origin, timeout_ms });
+    world.withholds_metadata = false;
+    world.tell(node, Event::Config(config(ANY, "")));
+    world.run(60_000);
+    assert_eq!(world.used, ["f reboot n4 on n2"]);
+}
