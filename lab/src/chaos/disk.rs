@@ -7,7 +7,7 @@ use std::process::Command;
 
 use crate::hosts::{LabError, io_error};
 
-/// How much a host has room for of the cluster's state.
+/// The size of the disk that holds a host's cluster state.
 const DISK_MB: usize = 48;
 
 /// Gives a host that is not up yet a small disk of its own for the cluster's state. It outlives the host's

@@ -17,7 +17,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// After a longer standstill the others may have given this node up, and it hears of that only now.
 const STANDSTILL: Duration = Duration::from_secs(1);
 
-/// What came in during a standstill has been read after this time. It says nothing of the present.
+/// The time needed to read the input that arrived during a standstill. That input may be outdated.
 const SETTLING: Duration = Duration::from_millis(200);
 
 /// A view that may be outdated by [`STANDSTILL`], and the end of a host: what is in memory is written to the
