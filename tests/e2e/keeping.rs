@@ -166,6 +166,8 @@ fn orphan(world: &mut World) -> Told {
         world.until_says(1, "pcs status", &["left", "ORPHANED", "blocked"])?;
         world.does(1, clean_up)?;
         world.until_silent(0, "pcs status", "left")?;
+        // The history of one node can outlast the line in the status.
+        world.until_silent(0, "cibadmin --query --scope status", "id=\"left\"")?;
         world.refuses(0, "pcs resource cleanup left", &["Resource 'left' does not exist"])?;
         world.does(home, "rm /run/test-left")?;
     }
