@@ -1,11 +1,8 @@
 //! What a command has at hand: its options, the document, its output.
 
 use std::io::Write as _;
-use std::path::Path;
-use std::time::Duration;
 
 use cib::Element;
-use cib::edit::Request;
 use pcs::{Environment, Failed, Message, Report, Severity};
 
 pub(crate) use client::hosts::reason;
@@ -15,10 +12,12 @@ use crate::arguments::Arguments;
 use crate::colour;
 use crate::plan::Planning;
 use crate::usage;
-use client::cib_source::{self, Cluster, SourceError};
-use client::interrupts::Held;
-use client::live::{self, Live, LiveError};
+use client::cib_source::SourceError;
+use client::live::{Live, LiveError};
 use client::terminal;
+
+mod document;
+mod waiting;
 
 /// Why a command did not work.
 #[derive(Debug)]
@@ -56,16 +55,6 @@ pub(crate) fn fail<T>(text: impl Into<String>) -> Cli<T> {
     Err(Failure::Text(text.into()))
 }
 
-/// Returns for each of these resources the `target-role` that it has itself; empty where it has none.
-fn target_roles(cib: &Element, ids: &[String]) -> Vec<(String, (String, String))> {
-    let role = |id: &String| {
-        let own = pcs::resource::find(cib, id)
-            .and_then(|resource| pcs::nvset::value(resource, "meta_attributes", "target-role"));
-        (id.clone(), ("target-role".to_owned(), own.unwrap_or_default().to_owned()))
-    };
-    ids.iter().map(role).collect()
-}
-
 /// Prints to stderr.
 pub(crate) fn print_error(text: &str) {
     if cfg!(test) {
@@ -77,16 +66,6 @@ pub(crate) fn print_error(text: &str) {
     // nobody is left to be told when stderr is gone
     let _gone = writeln!(stderr, "{text}");
 }
-
-/// How often a person who waits is told for what.
-const PROGRESS_EVERY: Duration = Duration::from_secs(1);
-
-/// Others may be faster this many times in a row; each time the change is put on top of theirs.
-const ATTEMPTS_MAX: usize = 50;
-
-/// Pauses in which a change comes to this node that the DC has already, in milliseconds: a large one takes a
-/// busy node seconds.
-const LATE_MS: [u64; 10] = [20, 40, 80, 160, 320, 640, 1_280, 2_560, 5_120, 10_240];
 
 /// The world of one command line.
 #[derive(Debug)]
@@ -338,320 +317,12 @@ impl Context {
         written.is_ok()
     }
 
-    /// Reads the document.
-    pub(crate) fn cib(&mut self) -> Cli<Element> {
-        if let Some(document) = self.planning.as_ref().and_then(|plan| plan.document.as_ref()) {
-            return Ok(document.clone());
-        }
-        let document = self.read_document()?;
-        if self.is_live() {
-            self.configuration = Some(live::with_empty_status(document.clone()));
-        }
-        if !self.has("--watch") {
-            // To take a large document apart, element by element, costs a good part of what it
-            // costs to read it, and the process ends soon: one handle is never given back.
-            std::mem::forget(document.clone());
-        }
-        if let Some(planning) = &mut self.planning {
-            planning.document = Some(document.clone());
-        }
-        Ok(document)
-    }
-
-    /// Reads the document for one who looks at its configuration only: the running cluster's comes
-    /// with an empty status.
-    pub(crate) fn configuration(&mut self) -> Cli<Element> {
-        if self.planning.is_some() {
-            return self.cib();
-        }
-        if let Some(known) = &self.configuration {
-            return Ok(known.clone());
-        }
-        let document = if self.is_live() {
-            let read = self.live()?.configuration();
-            read.or_else(|error| fail(no_cib(&error)))?
-        } else {
-            self.cib()?
-        };
-        std::mem::forget(document.clone()); // as in `cib`
-        self.configuration = Some(document.clone());
-        Ok(document)
-    }
-
-    /// Reads the document for one who looks where these resources run: the running cluster's comes
-    /// without the histories of others.
-    pub(crate) fn with_histories_of(&mut self, ids: &[String]) -> Cli<Element> {
-        if self.planning.is_some() || !self.is_live() {
-            return self.cib();
-        }
-        let mut document = self.configuration()?;
-        let primitives: Vec<String> = ids
-            .iter()
-            .filter_map(|id| pcs::resource::find(&document, id))
-            .flat_map(Element::descendants)
-            .filter(|element| element.name() == "primitive")
-            .filter_map(|primitive| primitive.id().map(str::to_owned))
-            .collect();
-        if !primitives.is_empty() {
-            let read = self.live()?.histories(primitives);
-            let status = read.or_else(|error| fail(no_cib(&error)))?;
-            document.retain_children(|child| child.name() != "status");
-            document.push(status);
-        }
-        Ok(document)
-    }
-
-    /// Tells whether nodes know a resource that is no longer configured: its stop failed, or is under way.
-    pub(crate) fn is_orphan(&mut self, id: &str) -> Cli<bool> {
-        let read = self.live()?.histories(vec![id.to_owned()]);
-        let status = read.or_else(|error| fail(no_cib(&error)))?;
-        let mut known = status.descendants().filter(|element| element.name() == "lrm_resource");
-        Ok(known.any(|history| history.id() == Some(id)))
-    }
-
-    fn read_document(&mut self) -> Cli<Element> {
-        let Some(file) = self.arguments.value("-f") else {
-            let live = self.live()?;
-            return Cluster::query(live, None).or_else(|error| fail(no_cib(&error)));
-        };
-        let path = Path::new(file);
-        if !path.exists() || path.is_dir() {
-            return self.new_document(path);
-        }
-        match cib_source::read_cib(path) {
-            Ok(cib) => Ok(cib),
-            Err(error @ SourceError::NotXml { .. }) => {
-                fail(format!("invalid cib: {}", error.chain()))
-            }
-            Err(error @ SourceError::NotWhole { .. }) => {
-                self.remark(
-                    "'pcs cluster cib FILE', without --config and scope, writes a whole one",
-                );
-                fail(no_cib(&error))
-            }
-            Err(error) => fail(error.chain()),
-        }
-    }
-
-    /// Starts a file that is not there yet, with nothing in it.
-    fn new_document(&self, path: &Path) -> Cli<Element> {
-        let document = cib::edit::empty();
-        if self.planning.is_none()
-            && let Err(SourceError::File { source, .. }) = cib_source::write(path, &document)
-        {
-            let (file, number) = (path.display(), source.raw_os_error().unwrap_or_default());
-            return fail(format!(
-                "Unable to write to file: '{file}': '[Errno {number}] {}: '{file}''",
-                reason(&source)
-            ));
-        }
-        Ok(document)
-    }
-
-    /// Writes the document back, if it changed.
-    pub(crate) fn push(&mut self, before: &Element, after: &Element) -> Cli {
-        self.configuration = None;
-        if before == after {
-            if let Some(planning) = &mut self.planning {
-                planning.touched = true;
-            }
-            return Ok(());
-        }
-        // a running cluster looks by itself at what it is given
-        let judged_there = self.is_live() && self.planning.is_none();
-        let refused = |cib: &Element| -> Vec<String> {
-            let findings = if judged_there { Vec::new() } else { cib::validate::errors(cib) };
-            let mut all: Vec<String> = findings.iter().map(cib::validate::Finding::what).collect();
-            all.extend(pcs::verify::obsolete_properties(cib));
-            all
-        };
-        let why = refused(after);
-        if !why.is_empty() && refused(before).is_empty() {
-            return self.invalid(&why);
-        }
-        if let Some(planning) = &mut self.planning {
-            planning.change(before, after);
-            return Ok(());
-        }
-        match self.arguments.value("-f").map(str::to_owned) {
-            Some(file) => {
-                let mut after = after.clone();
-                let epoch = after.get("epoch").and_then(|e| e.parse::<u64>().ok()).unwrap_or(0);
-                after.set("epoch", (epoch + 1).to_string());
-                after.set("num_updates", "0");
-                cib_source::write(Path::new(&file), &after).or_else(|error| fail(error.chain()))
-            }
-            None => {
-                self.push_live(before.clone(), after.clone())?;
-                if crate::left_running::changes_management(before, after) {
-                    crate::left_running::warn_of_stopped_nodes(self);
-                }
-                Ok(())
-            }
-        }
-    }
-
-    /// Fails because the document would not be valid, for these reasons.
-    fn invalid<T>(&self, why: &[String]) -> Cli<T> {
-        fail(format!(
-            "Unable to update cib\n{}\nCall failed: Update does not conform to the configured schema\n{}",
-            why.join("\n"),
-            if self.terse { "" } else { "\n" }
-        ))
-    }
-
-    /// Makes a change of the running cluster's configuration. When somebody else was faster, it is
-    /// made on top of theirs, unless both touch the same thing.
-    fn push_live(&mut self, mut before: Element, mut after: Element) -> Cli {
-        for _ in 0..ATTEMPTS_MAX {
-            let version = cib::versions::Version::of(&before);
-            let base = format!("{}.{}", version.admin_epoch, version.epoch);
-            let patch = Request::Patch(cib::patch::diff_unversioned(&before, &after));
-            let error = match self.live()?.change_from(&patch, base) {
-                Ok(()) => {
-                    // it may have been read again since the first attempt
-                    self.configuration = None;
-                    return Ok(());
-                }
-                Err(error) => error,
-            };
-            if error.code() == model::ExitCode::Config {
-                return self.invalid(&[error.chain()]);
-            }
-            if matches!(error.code(), model::ExitCode::Quorum | model::ExitCode::NoDc)
-                && let Some(decisions) = pcs::without_quorum::decisions(&before, &after)
-            {
-                return crate::without_quorum::decide(self, decisions, &error.chain());
-            }
-            if error.code() != model::ExitCode::Old {
-                return fail(format!("Unable to update cib\n{}", error.chain()));
-            }
-            let mut now = self.cib()?;
-            for pause in LATE_MS {
-                if cib::versions::Version::of(&now).epoch != version.epoch {
-                    break;
-                }
-                // the one who refused knows of a change that has not come here yet
-                self.live()?.pause(Duration::from_millis(pause));
-                now = self.cib()?;
-            }
-            after = match pcs::merge::onto(&before, &after, &now) {
-                Ok(merged) => merged,
-                Err(both) => {
-                    return fail(format!(
-                        "Unable to update cib\nSomebody else changed {} at the same time; nothing of this command was done, look at it and try again",
-                        pcs::text::quoted(both)
-                    ));
-                }
-            };
-            before = now;
-        }
-        fail(
-            "Unable to update cib\nThe configuration is being changed all the time; nothing of this command was done, try again",
-        )
-    }
-
     /// Returns the name of this node in the running cluster.
     pub(crate) fn local_node(&mut self) -> Cli<String> {
         match self.live()?.info() {
             Ok(info) => Ok(info.local_node),
             Err(error) => fail(error.to_string()),
         }
-    }
-
-    /// Takes `--wait` where it is no old spelling.
-    pub(crate) fn wait_quietly(&mut self) -> Cli<Option<u64>> {
-        if !self.has("--wait") {
-            return Ok(None);
-        }
-        match self.arguments.value("--wait") {
-            None => Ok(Some(0)),
-            Some(text) => match pcs::options::seconds(text) {
-                Some(seconds) => Ok(Some(seconds)),
-                None => fail(format!("'{text}' is not a valid number of seconds to wait")),
-            },
-        }
-    }
-
-    /// Lets an interrupt end only waits while the result lives, because something is changed for a while;
-    /// `told` says what becomes of that. A plan changes nothing.
-    pub(crate) fn held_back(&self, told: String) -> Option<Held> {
-        self.planning.is_none().then(|| Held::new(told))
-    }
-
-    /// Waits until the running cluster has done what was asked; `wait` is none when nobody wants
-    /// to wait, and 0 for as long as it takes, up to an hour.
-    pub(crate) fn wait_until_done(&mut self, wait: Option<u64>) -> Cli {
-        let Some(seconds) = wait else { return Ok(()) };
-        self.configuration = None;
-        if let Some(planning) = &mut self.planning {
-            return planning.simulate();
-        }
-        let mut patience = Duration::from_secs(if seconds == 0 { 3_600 } else { seconds });
-        let mut told = String::new();
-        loop {
-            // a script wants to know the end, a person what it is waiting for
-            let slice = if self.hints { patience.min(PROGRESS_EVERY) } else { patience };
-            match self.live()?.wait_idle(slice) {
-                Ok(true) => return Ok(()),
-                Ok(false) if slice == patience => return fail("waiting timeout"),
-                Ok(false) => patience -= slice,
-                Err(error) => return fail(error.to_string()),
-            }
-            let cib = self.cib()?;
-            if let Some(now) = crate::plan::text::under_way(&cib)
-                && now != told
-            {
-                print_error(&now);
-                told = now;
-            }
-        }
-    }
-
-    /// Has the running cluster stop resources that are about to be deleted.
-    pub(crate) fn stop_before_delete(&mut self, ids: &[String], stonith: bool) -> Cli {
-        // who forces it does not want to wait for a stop that may fail; the cluster stops what is left
-        if !self.is_live() || stonith || self.force() {
-            return Ok(());
-        }
-        let cib = self.with_histories_of(ids)?;
-        let running = |id: &String| !::status::facts::active_nodes(&cib, id).is_empty();
-        if !ids.iter().any(running) {
-            return Ok(());
-        }
-        self.progress(&format!("Stopping resources {} before deletion", pcs::text::quoted(ids)));
-        let held =
-            self.held_back(format!("{} not deleted, and not kept stopped", pcs::text::quoted(ids)));
-        let mut roles = Vec::new();
-        self.change(|env| {
-            roles = target_roles(&env.cib, ids);
-            let outcome = pcs::resource::enable::disable(env, ids, true);
-            // it is the reason why the resource will not be stopped
-            env.reports.retain(|r| matches!(r.message, Message::ResourceUnmanaged { .. }));
-            outcome
-        })?;
-        let stopped = self.wait_until_done(Some(0));
-        if held.as_ref().is_some_and(Held::has_come) {
-            self.change(|env| {
-                for (id, role) in roles {
-                    pcs::nvset::update(&mut env.cib, &id, "meta_attributes", &[role]);
-                }
-                Ok(())
-            })?;
-        }
-        // what an interrupt is told is true up to here
-        drop(held);
-        stopped?;
-        let cib = self.with_histories_of(ids)?;
-        let left: Vec<&String> =
-            ids.iter().filter(|id| !::status::facts::active_nodes(&cib, id).is_empty()).collect();
-        if left.is_empty() {
-            return Ok(());
-        }
-        fail(format!(
-            "Cannot remove resources that are not stopped: {}, use --force to override",
-            pcs::text::quoted(left)
-        ))
     }
 
     /// Tells a person what they probably meant.
