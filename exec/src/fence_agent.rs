@@ -53,6 +53,13 @@ impl Parameters {
         Ok(Self { all, hidden })
     }
 
+    /// Also hides the values of the selected parameters in the agent's messages.
+    pub fn hide(&mut self, is_private: impl Fn(&str) -> bool) {
+        for (name, value) in self.all.iter().filter(|(name, _)| is_private(name)) {
+            self.hidden.learn(name, value, true);
+        }
+    }
+
     /// Returns what an agent is given to describe itself.
     pub fn metadata() -> Self {
         Self {
@@ -109,7 +116,7 @@ pub fn find_built_in(agent: &str) -> Option<Agent> {
         }
         _ => return None,
     };
-    Some(Agent { path: std::env::current_exe().ok()?, arguments })
+    Some(Agent { path: crate::own_program().ok()?, arguments })
 }
 
 /// A plugin is a script such as `external/ipmi`, or a library such as `apcmaster`.

@@ -23,6 +23,9 @@ const TRIES: u32 = 2;
 /// The pause between two tries.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
+/// The time that an agent which has failed gets to name its secret parameters.
+const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// The devices that were started on this node in this incarnation of the executor.
 #[derive(Debug, Default)]
 pub(crate) struct FenceDevices {
@@ -142,7 +145,7 @@ async fn ask(
     let mut parameters = model::fence_agent::own_parameters(&operation.parameters);
     let action = given("pcmk_monitor_action").map_or("monitor", String::as_str);
     parameters.push(("action".to_owned(), action.to_owned()));
-    let parameters = match Parameters::fill(parameters, operation.resource.as_str(), secrets) {
+    let mut parameters = match Parameters::fill(parameters, operation.resource.as_str(), secrets) {
         Ok(parameters) => parameters,
         Err(error) => return agent::no_secrets(error.to_string()),
     };
@@ -158,10 +161,20 @@ async fn ask(
         Ending::Stopped => {
             Outcome { status: ExecStatus::Cancelled, exec_time_ms, ..done(OcfCode::UnknownError) }
         }
-        Ending::Exited(_) | Ending::Signalled(_) | Ending::NotStarted { .. } => Outcome {
-            exit_reason: fence_agent::failure(&finished, &parameters),
-            exec_time_ms,
-            ..done(OcfCode::UnknownError)
-        },
+        Ending::Exited(_) | Ending::Signalled(_) | Ending::NotStarted { .. } => {
+            let private = private_parameters(&operation.agent.kind).await.unwrap_or_default();
+            parameters.hide(|name| private.contains(name));
+            let exit_reason = fence_agent::failure(&finished, &parameters);
+            Outcome { exit_reason, exec_time_ms, ..done(OcfCode::UnknownError) }
+        }
     }
+}
+
+/// Returns the parameters that an agent's metadata marks as secret.
+async fn private_parameters(agent: &str) -> Option<BTreeSet<String>> {
+    let program =
+        fence_agent::program(fence_agent::find(agent).ok()?, &Parameters::metadata()).ok()?;
+    let limits = Limits { output_max: 4 << 20, ..Limits::within(METADATA_TIMEOUT) };
+    let finished = exec::run(&program, &limits, std::future::pending()).await;
+    Some(cib::secrets::declared(&cib::parse(&finished.stdout.text()).ok()?))
 }

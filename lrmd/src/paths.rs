@@ -52,7 +52,7 @@ impl Default for Paths {
             secrets: model::Paths::default().secrets_dir(),
             // Also right after the file was replaced by an upgrade.
             program: vec!["/proc/self/exe".into()],
-            tools: std::env::current_exe().and_then(std::fs::canonicalize).map_or_else(
+            tools: exec::own_program().and_then(std::fs::canonicalize).map_or_else(
                 |_| TOOLS.into(),
                 |program| tools(&std::env::var_os("PATH").unwrap_or_default(), &program),
             ),

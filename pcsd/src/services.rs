@@ -36,7 +36,7 @@ impl Services {
         if paths.at("/run/systemd/system").is_dir() {
             return Ok(Self::Systemd(Systemd::default()));
         }
-        let program = std::env::current_exe()
+        let program = exec::own_program()
             .map_err(|source| StoreError::Read { path: "/proc/self/exe".into(), source })?;
         let sbd = SbdDaemon::new(paths.clone(), program.clone());
         sbd.take_over();

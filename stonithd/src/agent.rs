@@ -68,7 +68,9 @@ pub(crate) async fn ask(
     let timeout_ms = device::timeout_ms(device, traits, action, QUESTION_MS);
     let mut attempts = device::attempts(device, traits, action);
     let (device, agent, action) = (device.id.clone(), device.agent.clone(), action.to_owned());
-    let mut call = AgentCall { device, agent, action, parameters, timeout_ms, origin: None };
+    let private = traits.private.clone();
+    let mut call =
+        AgentCall { device, agent, action, parameters, private, timeout_ms, origin: None };
     let began = Instant::now();
     loop {
         let result = run(call.clone(), secrets, std::future::pending()).await;
@@ -91,10 +93,11 @@ pub async fn run(
     secrets: &Secrets,
     stop: impl Future<Output = ()>,
 ) -> Result<String, String> {
-    let AgentCall { device, agent, action, parameters, timeout_ms, origin: _ } = call;
+    let AgentCall { device, agent, action, parameters, private, timeout_ms, origin: _ } = call;
     let file = fence_agent::find(&agent)?;
-    let parameters =
+    let mut parameters =
         Parameters::fill(parameters, &device, secrets).map_err(|error| error.to_string())?;
+    parameters.hide(|name| private.contains(name));
     let program = fence_agent::program(file, &parameters)?;
     let limits = Limits::within(Duration::from_millis(timeout_ms));
     let finished = exec::run(&program, &limits, stop).await;

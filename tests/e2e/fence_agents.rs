@@ -11,6 +11,9 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("doctor_and_fencer_agree_on_which_nodes_a_device_can_fence", || {
         World::tell_fenced(3, coverage)
     }),
+    ("a_failing_device_is_tried_again_and_its_messages_show_no_secret", || {
+        World::tell_fenced(2, failing_device)
+    }),
 ];
 
 /// Wraps `fence_lab`. The file `/usr/sbin/fence_cloud.list` holds the output of `list`; without it `list` fails.
@@ -19,6 +22,19 @@ const CLOUD_AGENT: &str = r#"#!/bin/sh
 input=$(cat)
 case "$input" in *action=list*) exec cat /usr/sbin/fence_cloud.list;; esac
 echo "$input" | /usr/sbin/fence_lab
+"#;
+
+/// Always fails and quotes its input. Only the metadata says that `pin` is secret.
+const TALKATIVE_AGENT: &str = r#"#!/bin/sh
+input=$(echo "$@"; [ $# != 0 ] || cat)
+case "$input" in
+*metadata*) echo '<resource-agent name="fence_talk"><parameters><parameter name="plug"/>
+    <parameter name="pin" private="1"/></parameters><actions><action name="reboot"/><action name="monitor"/>
+    </actions></resource-agent>'; exit;;
+*action=monitor*) echo >>/run/monitors;;
+esac
+echo "Failed: wrong number $(echo "$input" | sed -n 's/^pin=//p')" >&2
+exit 1
 "#;
 
 fn outlives_daemon(world: &mut World) -> Told {
@@ -56,4 +72,16 @@ fn coverage(world: &mut World) -> Told {
     let doctor = world.run(0, "pcs cluster doctor")?;
     want(!doctor.stdout.contains("no fence device can fence"), || doctor.stdout.clone())?;
     world.says(0, "pcs stonith fence ser3", &["fenced"]).map(drop)
+}
+
+fn failing_device(world: &mut World) -> Told {
+    let file = "/usr/sbin/fence_talk";
+    world.does(0, &format!("cat >{file} <<'AGENT'\n{TALKATIVE_AGENT}AGENT\nchmod 755 {file}"))?;
+    let options = "pin=seven-four-one pcmk_host_list=ser2 pcmk_monitor_retries=3";
+    world.does(0, &format!("pcs stonith create talk fence_talk {options} --disabled"))?;
+    world.does(0, "pcs constraint location talk prefers ser1 && pcs stonith enable talk")?;
+    world.until_says(0, "pcs status", &["wrong number ******"])?;
+    world.says(0, "echo tried $(wc -l </run/monitors) times", &["tried 3 times"])?;
+    world.does(0, "pcs stonith delete power")?;
+    world.refuses(0, "pcs stonith fence ser2", &["wrong number ******"]).map(drop)
 }

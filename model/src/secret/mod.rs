@@ -158,6 +158,8 @@ mod tests {
     fn secrets_inside_values_are_found_by_their_shape() {
         for (value, masked) in [
             ("postgres://user:pw@db/x", "postgres://user:******@db/x"),
+            ("postgres://user:12/xY@db", "postgres://user:******@db"),
+            ("https://user:/xY@db", "https://user:******@db"),
             ("postgres://user:p@s/s#wö@db:5432/x", "postgres://user:******@db:5432/x"),
             ("redis://:pw@db", "redis://:******@db"),
             ("https://t0ken@git/x", "https://******@git/x"),

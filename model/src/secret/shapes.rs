@@ -81,7 +81,12 @@ fn in_url(text: &str, separator: usize, is_webhook: bool, parts: &mut Parts) {
     let word = &text[start..end_of(text, start, char::is_whitespace)];
     let url = word.trim_end_matches(['"', '\'', ')', ',', ';']);
     let authority = &url[..end_of(url, 0, |c| matches!(c, '/' | '?' | '#'))];
-    let is_port = |rest: &str| rest.chars().all(|c| c.is_ascii_digit());
+    // Only the paths of web addresses are likely to contain an at sign.
+    let is_port = |rest: &str| {
+        !rest.is_empty()
+            && rest.chars().all(|c| c.is_ascii_digit())
+            && (is_http || !url.contains('@'))
+    };
     let colon = authority.find(':').filter(|_| !authority.starts_with('['));
     // People do not escape passwords, so a password may contain a slash or an at sign.
     let user_end = authority.rfind('@').or_else(|| {

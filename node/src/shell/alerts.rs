@@ -105,7 +105,7 @@ fn serve_recipient(id: String, failures: Failures) -> mpsc::Sender<AlertCall> {
 }
 
 async fn run(id: &str, call: AlertCall) -> Result<(), String> {
-    let program = std::env::current_exe()
+    let program = exec::own_program()
         .map_err(|error| format!("the alert {id} cannot run, this program is gone: {error}"))?;
     let mut environment = exec::agent_environment();
     let mut scrubber = model::secret::Scrubber::default();

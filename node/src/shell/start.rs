@@ -278,7 +278,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let (may_link, linked) = oneshot::channel();
     let executor = executor_link::link(paths.lrmd_socket(), executor_sender, linked);
     let program =
-        std::env::current_exe().map_err(|e| fatal(format!("cannot find this program: {e}")))?;
+        exec::own_program().map_err(|e| fatal(format!("cannot find this program: {e}")))?;
     let (plans, plan_requests) = watch::channel(None);
     let (planned_sender, planned) = mpsc::channel(4);
     large.spawn(scheduler_task(Scheduler::new(program), plan_requests, planned_sender));

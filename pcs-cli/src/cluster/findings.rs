@@ -65,7 +65,8 @@ fn token_finding(token_ms: u64) -> Option<Finding> {
 impl ClusterFacts<'_> {
     /// Returns what should be changed, the worst first.
     pub(super) fn findings(&self) -> Vec<Finding> {
-        let mut all = self.fencing();
+        let mut all = Vec::from_iter(self.quorum());
+        all.extend(self.fencing());
         all.extend(self.token_ms.and_then(token_finding));
         all.extend(self.sbd());
         all.extend(self.hosts());
@@ -81,6 +82,15 @@ impl ClusterFacts<'_> {
             |text: &str| if text.contains("a firewall ") { OPEN_PORTS } else { "see 'pcs status'" };
         all.extend(self.info.warnings.iter().map(|text| finding(text, remedy(text))));
         all
+    }
+
+    fn quorum(&self) -> Option<Finding> {
+        let absent = self.info.nodes.iter().filter(|node| !node.member && !self.info.quorate);
+        let absent: Vec<&str> = absent.map(|node| node.name.as_str()).collect();
+        (!absent.is_empty()).then(|| {
+            let text = format!("this node has no quorum; it does not hear {}", absent.join(", "));
+            finding(text, format!("repair the network, or: pcs cluster start {}", absent.join(" ")))
+        })
     }
 
     fn fencing(&self) -> Vec<Finding> {
@@ -106,10 +116,14 @@ impl ClusterFacts<'_> {
             all.push(finding("there is no fence device, so nothing starts", CREATE_DEVICE));
         }
         let has_watchdog = options.get("have-watchdog").is_some_and(|text| model::is_true(text));
-        let has_fallback =
-            has_watchdog && options.get("stonith-watchdog-timeout").is_none_or(|text| text != "0");
+        let is_zero = |text: &String| matches!(text.parse(), Ok(Interval(0)));
+        let watchdogs_fence =
+            has_watchdog && !options.get("stonith-watchdog-timeout").is_some_and(is_zero);
+        let enabled = pengine::fence_devices(self.document, model::WallTime(self.asked_ms.0));
+        let trusted = stonithd::core::TrustedWatchdogs::new(self.document, &enabled);
+        let has_fallback = |node: &str| watchdogs_fence && trusted.contains(node);
         for Uncovered { node, obstacles } in
-            self.uncovered.iter().filter(|_| !is_off && !has_fallback)
+            self.uncovered.iter().filter(|one| !is_off && !has_fallback(&one.node))
         {
             let text = format!(
                 "no fence device can fence {node}, so its resources are not recovered if it is lost"
@@ -414,6 +428,19 @@ mod tests {
         assert_eq!(findings(&by_watchdogs, host()), [""; 0]);
     }
 
+    #[test]
+    fn a_lost_quorum_is_the_first_finding() {
+        let node =
+            |name: &str, member| LiveNode { name: name.into(), member, ..LiveNode::default() };
+        let nodes = vec![node("ser1", true), node("ser2", false), node("ser3", false)];
+        let first = |quorate| {
+            let info = LiveInfo { quorate, nodes: nodes.clone(), ..LiveInfo::default() };
+            with_more(GOOD, host(), &info, &BTreeMap::new()).remove(0).text
+        };
+        assert_eq!(first(false), "this node has no quorum; it does not hear ser2, ser3");
+        assert!(first(true).starts_with("fencing is off"));
+    }
+
     /// The same set-up with fencing, and a device in front of the end of its resources.
     fn fenced_with(device: &str) -> String {
         GOOD.replace(r#"value="false""#, r#"value="true""#).replace("</resources>", device)
@@ -472,7 +499,7 @@ mod tests {
         let found = |member, away| {
             let node =
                 LiveNode { id: 2, name: "ser2".to_owned(), member, away, ..LiveNode::default() };
-            let info = LiveInfo { nodes: vec![node], ..LiveInfo::default() };
+            let info = LiveInfo { nodes: vec![node], quorate: true, ..LiveInfo::default() };
             with_more(GOOD, host(), &info, &BTreeMap::new()).get(1).cloned()
         };
         assert_eq!(found(true, None), None);

@@ -64,7 +64,7 @@ pub(crate) async fn check(paths: &Paths, user: &str, password: &str) -> Verdict 
 }
 
 async fn ask_helper(service: &str, user: &str, password: &str) -> std::io::Result<Verdict> {
-    let mut child = Command::new(std::env::current_exe()?)
+    let mut child = Command::new(exec::own_program()?)
         .args(["pcsd", HELPER_ARGUMENT, service])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

@@ -9,6 +9,7 @@ use pengine::FenceDevice;
 
 use super::device::{self, AgentTraits};
 use super::topology::{self, Level};
+use super::trusted_watchdogs::TrustedWatchdogs;
 
 /// The property that limits fencings, see [`super::limit`]. 0 means no limit.
 pub(super) const LIMIT_PROPERTY: &str = "fencing-limit";
@@ -24,7 +25,7 @@ pub(super) struct Catalog {
     /// Sorted by descending priority.
     devices: Vec<FenceDevice>,
     /// The devices of the type `fence_watchdog`. They run no agent, so `devices` lacks them.
-    watchdogs: Vec<FenceDevice>,
+    watchdogs: TrustedWatchdogs,
     levels: Vec<Level>,
     properties: BTreeMap<String, String>,
     /// The metadata of each agent, or the reason why it gave none.
@@ -41,7 +42,7 @@ impl Default for Catalog {
             config: Arc::new(Element::new("cib")),
             read_at: WallTime::default(),
             devices: Vec::new(),
-            watchdogs: Vec::new(),
+            watchdogs: TrustedWatchdogs::default(),
             levels: Vec::new(),
             properties: BTreeMap::new(),
             traits: BTreeMap::new(),
@@ -54,9 +55,9 @@ impl Default for Catalog {
 impl Catalog {
     /// Reads a configuration. Returns the agents whose metadata is needed.
     pub(super) fn configure(&mut self, now: WallTime, config: Arc<Element>) -> BTreeSet<String> {
-        let all = pengine::fence_devices(&config, now).into_iter();
-        let (watchdogs, devices) = all.partition(|one| one.agent == model::fence_agent::WATCHDOG);
-        self.watchdogs = watchdogs;
+        let mut devices = pengine::fence_devices(&config, now);
+        self.watchdogs = TrustedWatchdogs::new(&config, &devices);
+        devices.retain(|one| one.agent != model::fence_agent::WATCHDOG);
         let former = std::mem::replace(&mut self.devices, devices);
         let is_unchanged = |device: &FenceDevice| {
             let known = former.iter().find(|known| known.id == device.id);
@@ -101,8 +102,7 @@ impl Catalog {
 
     /// Returns `false` if the host list of a `fence_watchdog` device leaves the node out.
     pub(super) fn trusts_watchdog(&self, node: &str) -> bool {
-        let covers = |one: &FenceDevice| device::named(one).is_empty() || device::names(one, node);
-        self.watchdogs.is_empty() || self.watchdogs.iter().any(covers)
+        self.watchdogs.contains(node)
     }
 
     pub(super) fn is_active(&self, id: &str) -> bool {

@@ -128,6 +128,7 @@ impl Fencer {
                 self.coordinate(request, out);
             }
             has_changed |= self.advance_fencings(out);
+            has_changed |= self.restore_power(out);
             if let Some(message) = out.take_local() {
                 self.receive(self.me(), message, out);
                 continue;
@@ -257,6 +258,11 @@ impl Fencer {
             Message::Began { fencing, step, timeout_ms } => {
                 if let Some(fencing) = self.fencings.get_mut(&fencing) {
                     fencing.call_began(context.now.monotonic, from, step, timeout_ms);
+                }
+            }
+            Message::Ready { fencing, step } => {
+                if let Some(fencing) = self.fencings.get_mut(&fencing) {
+                    fencing.call_is_ready(from, step, out);
                 }
             }
             Message::Ran { fencing, step, result } => {

@@ -52,6 +52,8 @@ pub(super) struct Fencing {
     calls: u64,
     /// The delay of the request counts once: until the first agent has run.
     has_run_agent: bool,
+    /// The power supplies that this fencing has switched off and not on again, in any level.
+    interrupted: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -143,6 +145,7 @@ impl Fencing {
             cancellation: None,
             calls: 0,
             has_run_agent: false,
+            interrupted: Vec::new(),
         }
     }
 
@@ -211,6 +214,19 @@ impl Fencing {
         call.running_device().filter(|_| self.request.action.ends_boot())
     }
 
+    /// Returns the power supplies that may be off because of this fencing, and can be switched on again.
+    pub(super) fn interrupted(&self) -> Vec<String> {
+        let mut devices = self.interrupted.clone();
+        if let Phase::Acting { level, call: Some(call) } = &self.phase
+            && let Some(step) = level.current().filter(|_| call.running_device().is_some())
+            && step.effect == StepEffect::InterruptsPower
+            && !devices.contains(&step.device)
+        {
+            devices.push(step.device.clone());
+        }
+        devices
+    }
+
     pub(super) fn take_offers(&mut self, from: NodeId, offers: Offers) {
         self.offers.insert(from, offers);
     }
@@ -219,6 +235,13 @@ impl Fencing {
     pub(super) fn call_began(&mut self, now: Monotonic, from: NodeId, step: u64, timeout_ms: u64) {
         if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
             call.began(now, timeout_ms);
+        }
+    }
+
+    /// Tells a member that is about to start an attempt whether its call still holds.
+    pub(super) fn call_is_ready(&mut self, from: NodeId, step: u64, out: &mut Outbox<'_>) {
+        if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
+            call.send(out);
         }
     }
 
@@ -293,6 +316,7 @@ impl Fencing {
             delegate: delegate.map(|node| context.cluster.name_of(node)),
             devices,
             disproved,
+            interrupted: self.interrupted,
             parameters: digests.into_iter().collect(),
             proof: proof.join("; "),
             ended: Some(context.now.wall),
@@ -341,7 +365,9 @@ impl Fencing {
             watchdogs.verdict(now.monotonic, cluster.view(), target)
         } else {
             let name = &target.name;
-            Verdict::Unknown(format!("{name} is not in the pcmk_host_list of fence_watchdog"))
+            Verdict::Unknown(format!(
+                "{name} is not in the pcmk_host_list of an enabled fence_watchdog"
+            ))
         };
         let is_late = now.monotonic.since(self.offers.since()) >= *timeout_ms;
         let remark = match verdict {
@@ -375,7 +401,7 @@ impl Fencing {
             return Transition::Continue(Phase::Verifying { level, deadline });
         }
         if self.must_interrupt(context, &level) {
-            return Transition::Continue(self.abandon(context, &level));
+            return Transition::Continue(self.abandon(context));
         }
         match self.call_member(context, &level, out) {
             Some(call) => Transition::Wait(Phase::Acting { level, call: Some(call) }),
@@ -384,16 +410,16 @@ impl Fencing {
     }
 
     /// Gives up a level that has not failed. If the reason goes away, the fencing starts from the first level.
-    fn abandon(&mut self, context: &Context, level: &Sequence) -> Phase {
+    fn abandon(&mut self, context: &Context) -> Phase {
         self.selection = Selection::default();
-        self.restoring(context, level)
+        self.restoring(context)
     }
 
-    /// Returns the phase that undoes a level. A target that is to stay off gets its power back only if it is running.
-    fn restoring(&self, context: &Context, level: &Sequence) -> Phase {
+    /// Returns the phase that restores the power. A target that is to stay off gets it back only if it is running.
+    fn restoring(&self, context: &Context) -> Phase {
         let Request { target, action, .. } = &self.request;
         let gets_power = *action == Action::Reboot || context.cluster.is_member(target);
-        let devices = if gets_power { level.interrupted() } else { Vec::new() };
+        let devices = if gets_power { self.interrupted.clone() } else { Vec::new() };
         Phase::Restoring { steps: Sequence::power_on(devices), call: None }
     }
 
@@ -461,8 +487,8 @@ impl Fencing {
             return Transition::Wait(Phase::Verifying { level, deadline });
         }
         if !still_answers {
-            let is_reboot = self.request.action == Action::Reboot;
-            let power_on = if is_reboot { level.interrupted() } else { Vec::new() };
+            let mut power_on = std::mem::take(&mut self.interrupted);
+            power_on.retain(|_| self.request.action == Action::Reboot);
             return Transition::End(Ending { state: State::Done, power_on });
         }
         let why = format!(
@@ -476,7 +502,7 @@ impl Fencing {
         self.evidence.devices.clear();
         self.evidence.delegate = None;
         self.evidence.disproved.extend(silencing().map(|step| step.device.clone()));
-        Transition::Continue(self.restoring(context, &level))
+        Transition::Continue(self.restoring(context))
     }
 
     fn restore(
@@ -496,7 +522,7 @@ impl Fencing {
                 return Transition::Wait(Phase::Restoring { steps, call: Some(call) });
             };
             match end.result {
-                Ok(_) => steps.finish_step(now),
+                Ok(_) => self.finish_restoring_step(&mut steps, now),
                 Err(_) => steps.note_failure(end.member),
             }
         }
@@ -515,8 +541,13 @@ impl Fencing {
         let why = format!("{device} could not switch {name} on again");
         out.push(Effect::Warn(format!("{why}; 'stonith_admin --unfence {name}' tries again")));
         self.selection.note_failure(why);
-        steps.finish_step(now);
+        self.finish_restoring_step(&mut steps, now);
         Transition::Continue(Phase::Restoring { steps, call: None })
+    }
+
+    fn finish_restoring_step(&mut self, steps: &mut Sequence, now: Monotonic) {
+        self.interrupted.retain(|device| steps.current().is_none_or(|step| step.device != *device));
+        steps.finish_step(now);
     }
 
     /// Calls the best member for the current step. Returns `None` if no member is left.
@@ -539,6 +570,7 @@ impl Fencing {
             // Each device adds its own delay, unless the request wants no delay at all.
             delay_ms: self.request.delay_ms.map(|ms| if self.has_run_agent { 0 } else { ms }),
             timeout_ms: self.request.timeout_ms,
+            confirms_attempts: true,
         };
         let now = context.now.monotonic;
         let turn_ms = offer.patience_ms.max(call.timeout_ms) + call.delay_ms.unwrap_or(0);
@@ -551,7 +583,14 @@ impl Fencing {
     }
 
     fn take_call_end(&mut self, context: &Context, level: &mut Sequence, end: CallEnd) {
-        let Some(Step { device, action, .. }) = level.current().cloned() else { return };
+        let Some(Step { device, action, effect }) = level.current().cloned() else { return };
+        let may_be_off = end.result.is_ok() || end.is_unknown;
+        if may_be_off
+            && effect == StepEffect::InterruptsPower
+            && !self.interrupted.contains(&device)
+        {
+            self.interrupted.push(device.clone());
+        }
         let member = context.cluster.name_of(end.member);
         self.has_run_agent |= end.may_have_run;
         match end.result {

@@ -57,6 +57,9 @@ pub struct Record {
     /// Set if this record switches the devices of an earlier reboot on again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub completes: Option<FencingId>,
+    /// Power supplies that this fencing may have left off. They are switched on when the target is a member.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub interrupted: Vec<String>,
     /// Devices that reported success while the target went on answering.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disproved: Vec<String>,
@@ -115,6 +118,8 @@ pub(super) struct History {
     records: BTreeMap<FencingId, Known>,
     /// The records that have not ended. Each event reads them, so they have an index.
     open: BTreeSet<FencingId>,
+    /// The records that have ended with a power supply off. Each event reads them, too.
+    interrupted: BTreeSet<FencingId>,
 }
 
 #[derive(Clone, Debug)]
@@ -136,6 +141,11 @@ impl History {
     /// Returns the records that have not ended.
     pub(super) fn open(&self) -> impl Iterator<Item = &Record> {
         self.open.iter().filter_map(|id| self.get(*id))
+    }
+
+    /// Returns the records that have left a power supply off which nobody has tried to switch on since.
+    pub(super) fn unrestored(&self) -> impl Iterator<Item = &Record> {
+        self.interrupted.iter().filter_map(|id| self.get(*id))
     }
 
     /// Returns a record that confirms that this boot of a node is off.
@@ -167,6 +177,15 @@ impl History {
             self.open.remove(&record.id);
         } else {
             self.open.insert(record.id);
+        }
+        let is_completed = || self.all().any(|other| other.completes == Some(record.id));
+        if record.has_ended() && !record.interrupted.is_empty() && !is_completed() {
+            self.interrupted.insert(record.id);
+        } else {
+            self.interrupted.remove(&record.id);
+        }
+        if let Some(completed) = record.completes {
+            self.interrupted.remove(&completed);
         }
         self.records.insert(record.id, Known { record, first_hand });
         while self.records.len() > RECORDS_MAX {

@@ -76,6 +76,9 @@ pub struct AgentCall {
     pub action: String,
     /// `NAME=VALUE` lines, in this order.
     pub parameters: Vec<(String, String)>,
+    /// The parameters that the agent's metadata marks as secret.
+    #[serde(default)]
+    pub private: BTreeSet<String>,
     /// Milliseconds until it is killed.
     pub timeout_ms: u64,
     /// Set if the agent acts on a target. If the node daemon restarts meanwhile, the I/O layer reports the run
@@ -126,6 +129,8 @@ pub enum Message {
     /// The device acts from now on, for so long at most. Until then it waits its delay, or for its
     /// turn.
     Began { fencing: FencingId, step: u64, timeout_ms: u64 },
+    /// An attempt is about to start after a wait. The coordinator repeats its call if it still wants it.
+    Ready { fencing: FencingId, step: u64 },
     /// Don't do it any more.
     Withdraw { fencing: FencingId, step: u64 },
     /// What came of it.
@@ -159,4 +164,7 @@ pub struct Call {
     pub delay_ms: Option<u64>,
     /// How long the device may take, where its own parameters don't say.
     pub timeout_ms: u64,
+    /// The coordinator answers [`Message::Ready`]. Earlier versions do not.
+    #[serde(default)]
+    pub confirms_attempts: bool,
 }

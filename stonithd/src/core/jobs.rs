@@ -3,6 +3,9 @@
 //! Every use of a device takes the same path, so each obeys the device's delay, `pcmk_action_limit`, timeout and
 //! retries. A job starts only when the metadata of its agent is known, because the metadata names the parameter
 //! that takes the target.
+//!
+//! An attempt to switch a node off starts only in direct response to the coordinator's call. After any wait the
+//! coordinator is asked again: it may be lost, and then nobody would withdraw the call when the target returns.
 
 use std::collections::VecDeque;
 
@@ -53,6 +56,15 @@ struct Job {
     /// No attempt starts after this time. The first attempt sets it.
     deadline: Option<Monotonic>,
     attempts: u32,
+    consent: Consent,
+}
+
+/// The coordinator's consent to the next attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Consent {
+    /// The call arrived at this time.
+    Given(Monotonic),
+    Asked,
 }
 
 #[allow(clippy::large_enum_variant, reason = "the queue has a few entries")]
@@ -83,7 +95,8 @@ enum OnFailure {
 
 impl Job {
     fn new(device: &str, work: Work, state: JobState) -> Self {
-        Self { device: device.to_owned(), work, state, deadline: None, attempts: 0 }
+        let consent = Consent::Given(Monotonic(0));
+        Self { device: device.to_owned(), work, state, deadline: None, attempts: 0, consent }
     }
 
     /// Returns the calls that wait for this job.
@@ -104,6 +117,26 @@ impl Job {
             Work::Check(Check::List) => ("list", None),
             Work::Check(Check::Status { target }) => ("status", Some(target)),
         }
+    }
+
+    /// Returns `true` if an attempt may start now. Otherwise asks the coordinator, once.
+    fn has_consent(&mut self, now: Monotonic, out: &mut Outbox<'_>) -> bool {
+        let Work::Call { origin: CallOrigin { call, .. }, .. } = &self.work else { return true };
+        if !call.confirms_attempts || !call.action.ends_boot() {
+            return true;
+        }
+        match self.consent {
+            Consent::Given(at) if at == now => return true,
+            Consent::Given(_) => {
+                out.send(
+                    call.fencing.by,
+                    Message::Ready { fencing: call.fencing, step: call.step },
+                );
+                self.consent = Consent::Asked;
+            }
+            Consent::Asked => {}
+        }
+        false
     }
 
     fn is_running(&self) -> bool {
@@ -144,7 +177,9 @@ impl Jobs {
     /// Queues a coordinator's call. A repeated call gets the current state or the result again.
     pub(super) fn accept(&mut self, context: &Context, call: Call, out: &mut Outbox<'_>) {
         let (fencing, step) = (call.fencing, call.step);
+        let consent = Consent::Given(context.now.monotonic);
         if let Some(job) = self.job_of(fencing, step) {
+            job.consent = consent;
             if let Some(deadline) = job.deadline {
                 send_began(context, &call, deadline, out);
             }
@@ -170,7 +205,7 @@ impl Jobs {
         let state = JobState::Queued { not_before: context.now.monotonic + delay_ms };
         let device = call.device.clone();
         let work = Work::Call { origin: CallOrigin { call, request }, adopted: None };
-        self.queue.push(Job::new(&device, work, state));
+        self.queue.push(Job { consent, ..Job::new(&device, work, state) });
     }
 
     /// Takes over an agent that an earlier incarnation of the node daemon started. The cluster's unfencing is stopped,
@@ -321,6 +356,11 @@ impl Jobs {
             return Ok(());
         }
         let timeout_ms = device::timeout_ms(&device, traits, action, default_ms);
+        let action = action.to_owned();
+        let Some(job) = self.queue.get_mut(index) else { return Ok(()) };
+        if !job.has_consent(now, out) {
+            return Ok(());
+        }
         let deadline = job.deadline.unwrap_or(now + timeout_ms);
         if let Some(origin) = origin.as_ref().filter(|_| job.deadline.is_none()) {
             send_began(context, &origin.call, deadline, out);
@@ -328,18 +368,17 @@ impl Jobs {
         let call = AgentCall {
             device: device.id.clone(),
             agent: device.agent.clone(),
-            action: action.to_owned(),
+            action,
             parameters,
+            private: traits.private.clone(),
             timeout_ms: deadline.since(now).max(1),
             origin,
         };
         self.last_run += 1;
         out.push(Effect::Run { run: self.last_run, call });
-        if let Some(job) = self.queue.get_mut(index) {
-            job.state = JobState::Running { run: self.last_run, on_failure: OnFailure::Retry };
-            job.deadline = Some(deadline);
-            job.attempts += 1;
-        }
+        job.state = JobState::Running { run: self.last_run, on_failure: OnFailure::Retry };
+        job.deadline = Some(deadline);
+        job.attempts += 1;
         Ok(())
     }
 
@@ -415,9 +454,9 @@ impl Jobs {
         true
     }
 
-    fn job_of(&self, fencing: FencingId, step: u64) -> Option<&Job> {
+    fn job_of(&mut self, fencing: FencingId, step: u64) -> Option<&mut Job> {
         let is_it = |call: &Call| (call.fencing, call.step) == (fencing, step);
-        self.queue.iter().find(|job| job.calls().any(is_it))
+        self.queue.iter_mut().find(|job| job.calls().any(is_it))
     }
 
     /// Returns the delay of the request plus the delay of the device, with its random part.

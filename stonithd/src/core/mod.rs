@@ -42,6 +42,7 @@ mod testing;
 #[cfg(test)]
 mod tests;
 pub mod topology;
+mod trusted_watchdogs;
 
 pub use faults::faults;
 pub use fencer::Fencer;
@@ -49,3 +50,4 @@ pub use history::{Record, State};
 pub use interface::{AgentCall, CallOrigin, Effect, Event, Message, Now};
 pub use request::{Action, ClientId, FencingId, Request, Target};
 pub use self_fencing::Guard;
+pub use trusted_watchdogs::TrustedWatchdogs;

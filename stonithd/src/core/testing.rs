@@ -39,7 +39,7 @@ pub(super) struct World {
     pub(super) messages: u64,
     /// Nodes that no message reaches or leaves.
     pub(super) cut_off: BTreeSet<NodeId>,
-    /// Nodes that run a version without `Began` and `Withdraw`.
+    /// Nodes that run a version without `Began`, `Ready` and `Withdraw`.
     pub(super) old: BTreeSet<NodeId>,
     /// Devices that report success and act on other hosts.
     pub(super) wrong: BTreeSet<String>,
@@ -272,10 +272,16 @@ impl World {
         if ![from, to].iter().any(|node| self.old.contains(node)) {
             return Some(message);
         }
-        if matches!(message, Message::Began { .. } | Message::Withdraw { .. }) {
+        if matches!(
+            message,
+            Message::Began { .. } | Message::Ready { .. } | Message::Withdraw { .. }
+        ) {
             return None;
         }
         let mut json = serde_json::to_value(message).unwrap();
+        if let Some(call) = json.pointer_mut("/Run") {
+            call.as_object_mut().unwrap().remove("confirms_attempts");
+        }
         if let Some(offers) = json.pointer_mut("/Offers/offers") {
             offers.as_object_mut().unwrap().remove("failures");
             for offer in offers["devices"].as_array_mut().unwrap() {

@@ -190,9 +190,15 @@ impl Fencer {
         let fencing = self.fencings.get_mut(&id)?;
         let record = self.context.history.get(id)?;
         let Some(ending) = fencing.advance(&self.context, out) else {
-            // The other members must know that a device acts, in case they are about to fence the same node.
-            let device = fencing.acting_device().filter(|_| record.devices.is_empty())?;
-            let record = Record { devices: vec![device.to_owned()], ..record.clone() };
+            // The other members must know that a device acts, in case they are about to fence the same node. They
+            // must know which power supplies are off, in case this node is lost.
+            let device = fencing.acting_device().filter(|_| record.devices.is_empty());
+            let interrupted = fencing.interrupted();
+            if device.is_none() && interrupted == record.interrupted {
+                return None;
+            }
+            let mut record = Record { interrupted, ..record.clone() };
+            record.devices.extend(device.map(str::to_owned));
             self.publish(record, out);
             return Some(());
         };
@@ -203,6 +209,24 @@ impl Fencer {
             self.complete_reboot(id, record.request, power_on, out);
         }
         Some(())
+    }
+
+    /// Switches a power supply on that an unfinished fencing has left off, once its target is a member again. One
+    /// member does this for all. Returns `true` if it has begun.
+    pub(super) fn restore_power(&mut self, out: &mut Outbox<'_>) -> bool {
+        let context = &self.context;
+        let cluster = &context.cluster;
+        let is_due = |record: &&Record| {
+            let target = &record.request.target;
+            cluster.is_member(target) && !context.is_being_fenced(&target.name)
+        };
+        let Some(record) = context.history.unrestored().find(is_due) else { return false };
+        if !cluster.view().quorate || cluster.view().lowest() != Some(cluster.me()) {
+            return false;
+        }
+        let Record { id, request, interrupted, .. } = record.clone();
+        self.complete_reboot(id, request, interrupted, out);
+        true
     }
 
     /// Switches the devices on again that the fencing `reboot` has switched off.
@@ -237,6 +261,7 @@ impl Fencer {
             lifted: false,
             was_stopped: false,
             completes: None,
+            interrupted: Vec::new(),
             disproved: Vec::new(),
             parameters: std::collections::BTreeMap::new(),
             state,

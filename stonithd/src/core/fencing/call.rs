@@ -37,6 +37,8 @@ pub(super) struct CallEnd {
     pub(super) result: Result<String, String>,
     /// `false` if the member has confirmed that no agent was started.
     pub(super) may_have_run: bool,
+    /// The member was lost or overdue, so its agent may have succeeded.
+    pub(super) is_unknown: bool,
     pub(super) was_withdrawn: bool,
     /// The time by which the device had to finish.
     pub(super) deadline: Monotonic,
@@ -107,6 +109,7 @@ impl OpenCall {
         let was_withdrawn = self.is_withdrawn;
         let may_have_run =
             self.running_device().is_some() || self.result.as_ref().is_none_or(Result::is_ok);
+        let is_unknown = self.result.is_none();
         let result = if let Some(result) = self.result.take() {
             result
         } else if !context.cluster.is_present(self.member) {
@@ -119,7 +122,7 @@ impl OpenCall {
             return None;
         };
         let Self { member, deadline, .. } = *self;
-        Some(CallEnd { member, result, may_have_run, was_withdrawn, deadline })
+        Some(CallEnd { member, result, may_have_run, is_unknown, was_withdrawn, deadline })
     }
 
     /// Repeats a queued call, and extends its deadline by one turn for each fencing that may be ahead of it.

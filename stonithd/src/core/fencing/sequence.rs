@@ -78,12 +78,6 @@ impl Sequence {
         Self::new(devices.into_iter().map(on).collect())
     }
 
-    /// Returns the devices that this sequence has switched off and that can be switched on again.
-    pub(super) fn interrupted(&self) -> Vec<String> {
-        let steps = self.done().filter(|step| step.effect == StepEffect::InterruptsPower);
-        steps.map(|step| step.device.clone()).collect()
-    }
-
     pub(super) fn current(&self) -> Option<&Step> {
         self.steps.get(self.position)
     }

@@ -204,3 +204,48 @@ fn a_call_that_is_repeated_before_its_agent_is_inherited_runs_once() {
     world.run(60_000);
     assert_eq!(world.used, ["f reboot n4 on n2"]);
 }
+
+#[test]
+fn no_attempt_starts_while_the_coordinator_is_silent() {
+    let mut world = acting();
+    world.answer = |_| Err("no route".to_owned());
+    world.cut_off.insert(NodeId(1));
+    world.run(6_000);
+    assert_eq!(world.used.len(), 1, "{:?}", world.used);
+    world.cut_off.clear();
+    world.connect(1, 2);
+    assert_eq!(world.used, ["f reboot n4 on n2"; 2]);
+}
+
+#[test]
+fn a_target_that_returns_after_the_loss_of_its_coordinator_gets_its_power_back() {
+    for action in [Action::Reboot, Action::Off] {
+        let mut world = two_supplies("pcmk_host_check=none|pcmk_delay_base=9s");
+        world.fence(4, request(3, action, true));
+        world.run(1_000);
+        world.fencers.remove(&NodeId(4));
+        members(&mut world, &[1, 2]);
+        world.run(60_000);
+        assert_eq!(world.used, ["a off n3 on n4"], "a lost target gets no power");
+        members(&mut world, &[1, 2, 3]);
+        world.run(60_000);
+        assert_eq!(world.used[1..], ["a on n3 on n1"], "{action}");
+        members(&mut world, &[2, 3]);
+        world.run(60_000);
+        assert_eq!(world.used.len(), 2, "{:?}", world.used);
+    }
+}
+
+#[test]
+fn a_target_that_returns_after_a_failed_level_gets_its_power_back() {
+    let mut world = two_supplies("pcmk_host_check=none");
+    world.wrong.insert("a".to_owned());
+    world.answer = |device| if device.id == "a" { Ok(String::new()) } else { Err("broken".into()) };
+    world.fence(1, request(3, Action::Reboot, true));
+    world.run(200_000);
+    assert!(world.used.iter().all(|used| used.contains(" off ")), "{:?}", world.used);
+    world.used.clear();
+    members(&mut world, &[1, 2, 3, 4]);
+    world.run(60_000);
+    assert_eq!(world.used, ["a on n3 on n1"]);
+}
