@@ -24,6 +24,7 @@ use super::history;
 use super::in_flight::{InFlight, OperationKey, executing_node, pending_record};
 use super::interface::{Duty, Effect, Now};
 use super::journal::What;
+use super::left_running::base_id;
 use super::planning::describe;
 use super::runner::{Began, Limits, Progress};
 use super::state::{MemberState, Transition, Urgency};
@@ -88,8 +89,14 @@ impl Controller {
         if has_postponed {
             let status = &mut None;
             let is_probing = self.duty() == Duty::Dc && self.is_probing(&restarted);
+            let left_promoted = self.left_promoted(&transition.runner);
+            let awaits_probe = |action: &GraphAction| {
+                let resource = action.resource.as_ref().map(|resource| base_id(&resource.id));
+                action.task == Task::Agent(AgentAction::Promote)
+                    && resource.is_some_and(|id| left_promoted.contains(id))
+            };
             transition.runner.fire_all(&limits, |action| {
-                if is_probing && may_be_needless(action) {
+                if (is_probing && may_be_needless(action)) || awaits_probe(action) {
                     return Began::NotYet;
                 }
                 self.begin(now, number, action, early_results, status, out)
@@ -127,6 +134,13 @@ impl Controller {
                 && key.is(&AgentAction::Monitor)
                 && key.operation.interval_ms == 0
         })
+    }
+
+    /// Returns `true` if any instance of a resource is being probed. The probe may find it promoted, for example
+    /// after a restart of the executor on a node in maintenance.
+    fn is_being_probed(&self, resource: &ResourceId) -> bool {
+        let base = base_id(resource.as_str());
+        self.in_flight.keys().any(|key| key.is_probe() && base_id(key.resource.as_str()) == base)
     }
 
     fn limits(&self, transition: &Transition) -> Limits {
@@ -207,13 +221,13 @@ impl Controller {
         if let Some(as_wanted) = early_results.get(&key) {
             return if *as_wanted { Began::Done } else { Began::Failed };
         }
-        if starts && resource.class != "stonith" && self.has_unknown_member() {
+        if starts && resource.class != "stonith" && self.unknown_members().next().is_some() {
             return Began::NotYet;
         }
         if !key.is_cancellation && self.is_busy(key.node, &key.resource) {
             return Began::NotYet;
         }
-        if key.is(&AgentAction::Promote) && self.may_be_left_promoted(&key.resource) {
+        if key.is(&AgentAction::Promote) && self.is_being_probed(&key.resource) {
             return Began::NotYet;
         }
         // what is sent now comes after whatever ended before

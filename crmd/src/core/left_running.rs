@@ -4,16 +4,19 @@
 //! is away, the status section shows them in a history that no executor wrote, and the scheduler leaves them alone.
 //! An entry ends with a probe on that node, with a fencing or a confirmation, or with a new boot.
 
+use std::collections::BTreeSet;
+
 use cib::Element;
 use model::{
-    AgentAction, AgentSpec, BootId, ExecStatus, ExecutorId, NodeId, OcfCode, OpRecord, ResourceId,
-    Safeguard,
+    AgentAction, AgentSpec, BootId, ExecStatus, ExecutorId, NodeId, OcfCode, OpRecord, Safeguard,
 };
 use pengine::status::Status;
 
 use super::controller::Controller;
 use super::entry::{LeftRunning, NodeRecord, RecordState};
+use super::in_flight::OperationKey;
 use super::interface::{Effect, Now};
+use super::runner::{ActionState, Runner};
 use super::status::StatusChange;
 
 impl Controller {
@@ -42,12 +45,18 @@ impl Controller {
             let mut running =
                 status.nodes.iter().filter(|n| n.id == node_id).flat_map(|n| &n.running);
             let id = history.id().unwrap_or_default();
-            if running.any(|one| one == id || one.split(':').next() == Some(id)) {
+            if running.any(|one| one == id || base_id(one) == id) {
                 found.push(from_history(history));
             }
         }
         found.sort_by(|one, other| one.resource.cmp(&other.resource));
         found
+    }
+
+    /// Returns `true` if the status section shows a resource that may be active on a member.
+    pub fn may_run_resources(&self, now: Now, node: NodeId) -> bool {
+        let Some(member) = self.view.members.get(&node) else { return false };
+        !self.find_left_running(now, (node, member.boot), &mut None).is_empty()
     }
 
     fn read_status(&self, now: Now) -> Status {
@@ -60,8 +69,14 @@ impl Controller {
     /// Returns the resources that a node left running earlier in this boot, and that were not probed since.
     pub(super) fn unprobed(&self, node: NodeId, boot: BootId) -> Vec<LeftRunning> {
         let record = self.records.get(node).filter(|record| record.boot == boot);
-        let is_unprobed = |left: &&LeftRunning| {
-            self.shows_left_running(node) || self.resource_history(node, &left.resource).is_none()
+        // a resource that was deleted meanwhile is never probed
+        let is_configured = |id: &str| {
+            self.config.document().is_none_or(|config| config.find_id(base_id(id)).is_some())
+        };
+        let is_unprobed = |LeftRunning { resource, .. }: &&LeftRunning| {
+            self.shows_left_running(node)
+                || (self.resource_history(node, resource).is_none()
+                    && is_configured(resource.as_str()))
         };
         record.into_iter().flat_map(|r| &r.left_running).filter(is_unprobed).cloned().collect()
     }
@@ -126,17 +141,32 @@ impl Controller {
         self.in_flight.keys().any(|key| key.node == node && key.is_probe())
     }
 
-    /// Returns `true` while a member is probed for a resource that it left promoted.
-    pub(super) fn may_be_left_promoted(&self, resource: &ResourceId) -> bool {
-        let base = |id: &ResourceId| id.as_str().split(':').next().map(str::to_owned);
-        self.records.all().any(|record| {
-            let mut promoted = record.left_running.iter().filter(|left| left.promoted);
-            promoted.any(|left| {
-                base(&left.resource) == base(resource)
-                    && self.in_flight.of(record.node, &left.resource).any(|(key, _)| key.is_probe())
+    /// Returns the resources that a node left promoted and that a plan has yet to probe there. Such a probe may not be
+    /// under way yet, because it waits for the node's unfencing.
+    pub(super) fn left_promoted(&self, runner: &Runner) -> BTreeSet<String> {
+        let is_probe_open = |node: NodeId, resource: &str| {
+            runner.graph().actions.values().any(|action| {
+                runner.state(action.id) == Some(ActionState::Waiting)
+                    && OperationKey::of_action(action).is_some_and(|key| {
+                        key.node == node
+                            && key.is_probe()
+                            && base_id(key.resource.as_str()) == resource
+                    })
             })
-        })
+        };
+        let mut found = BTreeSet::new();
+        for record in self.records.all() {
+            let promoted = record.left_running.iter().filter(|left| left.promoted);
+            let ids = promoted.map(|left| base_id(left.resource.as_str()));
+            found.extend(ids.filter(|id| is_probe_open(record.node, id)).map(str::to_owned));
+        }
+        found
     }
+}
+
+/// Returns the id of a resource without the number of its instance.
+pub(super) fn base_id(id: &str) -> &str {
+    id.split_once(':').map_or(id, |(base, _)| base)
 }
 
 /// Returns the operation and the exit code of each entry of a history, the newest first.

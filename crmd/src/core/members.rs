@@ -476,14 +476,16 @@ impl Controller {
         }
     }
 
-    /// Returns `true` if a member may run resources and has not told this DC its history. A former DC may have started
-    /// or promoted anything there. The member answers, or is fenced after the deadline for unresponsive members.
-    pub(super) fn has_unknown_member(&self) -> bool {
-        let is_unknown = |(node, member): (NodeId, &MemberState)| {
-            let record = self.records.get(node);
-            !member.has_joined() && record.is_some_and(|r| r.may_run() && r.boot == member.boot())
+    /// Returns the members that may run resources and have not told this DC their history. A former DC may have started
+    /// or promoted anything there. Such a member answers, or is fenced after the deadline for unresponsive members.
+    pub fn unknown_members(&self) -> impl Iterator<Item = NodeId> {
+        let is_unknown = |(node, member): &(NodeId, &MemberState)| {
+            let record = self.records.get(*node);
+            self.config.options().fencing
+                && !member.has_joined()
+                && record.is_some_and(|r| r.may_run() && r.boot == member.boot())
         };
-        self.config.options().fencing && self.members.all().any(is_unknown)
+        self.members.all().filter(is_unknown).map(|(node, _)| node)
     }
 
     /// Returns a node's part of the status section with its resources.

@@ -3,9 +3,11 @@
 //! The scheduler would stop both copies of a resource and start one again. So before the next plan, the
 //! DC has the executor of one node stop its copy. The other copy and all other resources keep running.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
+use cib::resources::is_resource;
 use model::{ExecutorCommand, NodeId, ResourceId};
 
 use super::controller::Controller;
@@ -19,6 +21,9 @@ struct Activity {
     since: i64,
     is_promoted: bool,
 }
+
+/// The activity of each resource on the DC (side 0) and on the other node (side 1).
+type Copies = BTreeMap<String, [Option<Activity>; 2]>;
 
 impl Controller {
     /// Begins a reunion if `node` is the other node of an unfenced pair and was not a member before.
@@ -62,19 +67,23 @@ impl Controller {
         }
     }
 
-    /// Stops the younger copy of each resource that runs twice. A node that has not served while it was
-    /// away, for example because it was paused, stops all its second copies.
+    /// Stops one copy of each resource that runs twice. Resources that must run together stay on the same node.
     fn stop_second_copies(&mut self, now: Now, other: NodeId, served: bool, out: &mut Vec<Effect>) {
         let me = self.identity.me;
-        let theirs = activities(self.history_of(other).as_deref());
-        let mut stops: BTreeMap<NodeId, Vec<ResourceId>> = BTreeMap::new();
-        for (resource, here) in activities(self.history_of(me).as_deref()) {
-            let Some(there) = theirs.get(&resource) else { continue };
-            if self.may_run_twice(&resource, here.is_promoted && there.is_promoted) {
-                continue;
+        let mut copies = Copies::new();
+        for (side, node) in [me, other].into_iter().enumerate() {
+            for (resource, activity) in activities(self.history_of(node).as_deref()) {
+                copies.entry(resource).or_default()[side] = Some(activity);
             }
-            let node = if served && there.since < here.since { me } else { other };
-            stops.entry(node).or_default().push(resource.as_str().into());
+        }
+        copies.retain(|resource, pair| {
+            let are_promoted = pair.iter().all(|copy| copy.is_some_and(|copy| copy.is_promoted));
+            !self.may_run_twice(resource, are_promoted)
+        });
+        let ties = self.config.document().map(|config| ties(config)).unwrap_or_default();
+        let mut stops: BTreeMap<NodeId, Vec<ResourceId>> = BTreeMap::new();
+        for (side, resource) in copies_to_stop(&copies, &ties, served) {
+            stops.entry([me, other][side]).or_default().push(resource.into());
         }
         let addresses =
             self.addresses_of(&stops.values().flatten().map(ResourceId::as_str).collect());
@@ -118,6 +127,63 @@ impl Controller {
     }
 }
 
+/// Returns the primitives of each group and of each colocation that keeps resources together.
+fn ties(config: &Element) -> Vec<BTreeSet<&str>> {
+    let below =
+        |section| config.at(&["configuration", section]).into_iter().flat_map(Element::descendants);
+    let resources: BTreeMap<&str, &Element> = below("resources")
+        .filter(|one| is_resource(one))
+        .filter_map(|one| Some((one.id()?, one)))
+        .collect();
+    let primitives = |ids: Vec<&str>| {
+        let found = ids.into_iter().filter_map(|id| resources.get(id).copied());
+        let all = found.flat_map(|resource| resource.descendants().chain([resource]));
+        all.filter(|one| one.name() == "primitive").filter_map(Element::id).collect()
+    };
+    let groups = below("resources")
+        .filter(|one| one.name() == "group")
+        .map(|group| Vec::from_iter(group.id()));
+    let colocations = below("constraints")
+        .filter(|one| {
+            one.name() == "rsc_colocation" && !one.get("score").is_some_and(|s| s.starts_with('-'))
+        })
+        .map(|one| {
+            let in_sets =
+                one.descendants().filter(|e| e.name() == "resource_ref").filter_map(Element::id);
+            in_sets.chain(one.get("rsc")).chain(one.get("with-rsc")).collect()
+        });
+    groups.chain(colocations).map(primitives).collect()
+}
+
+/// Returns the copies to stop, with their sides.
+///
+/// Resources that are tied together stay on the side that runs more of them, and then on the side that started first.
+/// A node that has not served while it was away, for example because it was paused, never keeps a second copy.
+fn copies_to_stop<'a>(
+    copies: &'a Copies,
+    ties: &[BTreeSet<&str>],
+    served: bool,
+) -> Vec<(usize, &'a str)> {
+    let mut units: Vec<BTreeSet<&str>> =
+        copies.keys().map(|id| BTreeSet::from([id.as_str()])).collect();
+    for tie in ties {
+        let joined = units.extract_if(.., |unit| !unit.is_disjoint(tie)).flatten().collect();
+        units.push(joined);
+    }
+    let mut stops = Vec::new();
+    for unit in units {
+        let on =
+            |side: usize| unit.iter().filter_map(move |id| Some((*id, copies.get(*id)?[side]?)));
+        if on(0).count() + on(1).count() == unit.len() {
+            continue; // nothing runs twice
+        }
+        let rank = |side| (Reverse(on(side).count()), on(side).map(|(_, copy)| copy.since).max());
+        let loser = usize::from(!(served && rank(1) < rank(0)));
+        stops.extend(on(loser).map(|(id, _)| (loser, id)));
+    }
+    stops
+}
+
 /// Returns the resources that are active or being started, from a node's part of the status section.
 fn activities(lrm: Option<&Element>) -> BTreeMap<String, Activity> {
     let resources = lrm.and_then(|lrm| lrm.at(&["lrm_resources"]));
@@ -145,4 +211,40 @@ fn activity(history: &Element) -> Option<Activity> {
     });
     let since = number(last, "last-rc-change").filter(|_| !is_pending && !has_failed);
     Some(Activity { since: since.unwrap_or(i64::MAX), is_promoted })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Activity, Copies, copies_to_stop, ties};
+
+    /// Returns the stops for resources with their start times on both sides. Zero means "not active".
+    fn stops(started: &[(&str, [i64; 2])], served: bool) -> Vec<String> {
+        let config = cib::parse(
+            "<cib><configuration><resources><group id='g'><primitive id='fs'/><primitive id='db'/></group>\
+             <primitive id='ip'/><primitive id='mail'/></resources><constraints>\
+             <rsc_colocation id='a' rsc='ip' with-rsc='g' score='INFINITY'/>\
+             <rsc_colocation id='b' rsc='mail' with-rsc='g' score='-100'/></constraints></configuration></cib>",
+        )
+        .unwrap();
+        let copy = |since| (since > 0).then_some(Activity { since, is_promoted: false });
+        let copies: Copies =
+            started.iter().map(|(id, times)| ((*id).to_owned(), times.map(copy))).collect();
+        let mut stops = copies_to_stop(&copies, &ties(&config), served);
+        stops.sort_unstable();
+        stops.iter().map(|(side, id)| format!("{id} on {side}")).collect()
+    }
+
+    #[test]
+    fn tied_resources_stay_on_one_side() {
+        let mixed = [("fs", [1, 5]), ("db", [10, 5]), ("ip", [2, 6]), ("mail", [1, 5])];
+        assert_eq!(stops(&mixed, true), ["db on 0", "fs on 0", "ip on 0", "mail on 1"]);
+        assert_eq!(stops(&mixed, false), ["db on 1", "fs on 1", "ip on 1", "mail on 1"]);
+    }
+
+    #[test]
+    fn no_resource_loses_what_it_depends_on() {
+        assert_eq!(stops(&[("fs", [1, 5]), ("db", [0, 5])], true), ["fs on 0"]);
+        assert_eq!(stops(&[("fs", [1, 5]), ("db", [0, 5])], false), ["db on 1", "fs on 1"]);
+        assert_eq!(stops(&[("fs", [1, 0]), ("ip", [0, 5])], true), [""; 0]);
+    }
 }

@@ -61,10 +61,13 @@ impl Controller {
             status::apply(section, &StatusChange::ForgetHistory { node });
             status::apply(section, &StatusChange::Node { node, name, presence });
         }
-        if self.duty() == Duty::Coordinator
-            && !self.view.quorate
-            && self.config.options().no_quorum_policy == "stop"
-        {
+        let options = self.config.options();
+        let stops_resources = match options.no_quorum_policy.as_str() {
+            "ignore" | "freeze" => false,
+            "fence" | "suicide" => !(options.fencing && self.had_quorum),
+            _ => true,
+        };
+        if self.duty() == Duty::Coordinator && !self.view.quorate && stops_resources {
             // a stop here must not wait for a stop on a node that this side can neither reach nor fence
             let absent = self.nodelist.keys().filter(|node| !self.view.members.contains_key(*node));
             for node in absent.copied().filter(|node| self.history_of(*node).is_some()) {

@@ -50,11 +50,15 @@ impl Controller {
 
     /// Returns `true` if the log shows that the cluster has started nothing in a member's boot, or has stopped it.
     pub fn has_started_nothing(&self, node: NodeId) -> bool {
-        let is_empty = self.records.get(node).is_some_and(|record| {
-            record.state == RecordState::Clean || !self.view.has_boot(node, record.boot)
-        });
-        // a partition that ignores quorum starts resources without a record
-        is_empty && self.records.proposed(node).is_none() && !self.config.options().ignores_quorum()
+        let Some(record) = self.records.get(node) else { return false };
+        let has_rebooted = !self.view.has_boot(node, record.boot);
+        // A partition that ignores quorum starts resources without a record. Even so, a boot that follows a fencing and
+        // has never joined counts as empty: a lasting fault would have each boot fenced.
+        let is_empty = match self.config.options().ignores_quorum() {
+            true => has_rebooted && record.state == RecordState::Fenced,
+            false => has_rebooted || record.state == RecordState::Clean,
+        };
+        is_empty && self.records.proposed(node).is_none()
     }
 
     /// Handles an operation whose result is overdue.

@@ -179,7 +179,7 @@ impl NodeCore {
                     self.with_store(now, Waiting::Answer { id, outcome }, out);
                 }
             }
-            PeerMessage::MayLeave => self.let_go(true, out),
+            PeerMessage::MayLeave => self.take_release(now, out),
             PeerMessage::ExpectedVotes(votes) => out.push(Output::ExpectVotes(votes)),
             PeerMessage::Reload => out.push(Output::Reload),
             PeerMessage::Decisions(decisions) => self.take_decisions(now, decisions, out),

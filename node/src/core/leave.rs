@@ -152,7 +152,7 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         if self.leaving.is_released(node) {
-            self.release(node, out);
+            self.release(now, node, out);
         } else if self.leaving.ask(node, all) {
             self.tell_controller(now, controller::Event::LeaveAsked { node });
         } else if self.leaving.was_put_off(node) {
@@ -193,17 +193,35 @@ impl NodeCore {
     }
 
     /// As DC: the log knows that a node leaves, or need not.
-    pub(super) fn left(&mut self, _now: Now, node: NodeId, out: &mut Vec<Output>) {
+    pub(super) fn left(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.leaving.release(node);
-        self.release(node, out);
+        self.release(now, node, out);
     }
 
-    fn release(&mut self, node: NodeId, out: &mut Vec<Output>) {
+    fn release(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         if node == self.settings.me {
-            self.let_go(true, out);
+            self.take_release(now, out);
         } else {
             self.send(node, PeerMessage::MayLeave, out);
         }
+    }
+
+    /// Leaves with the consent of the DC or the coordinator.
+    ///
+    /// A coordinator cannot record which resources stay active. The other nodes will treat this node as lost and
+    /// count on its watchdog, so the watchdog must stay armed if anything is left.
+    pub(super) fn take_release(&mut self, now: Now, out: &mut Vec<Output>) {
+        let is_unrecorded = (!self.view.quorate || self.duty() == Duty::Coordinator)
+            && !self.is_recorded_clean()
+            && self.controller.may_run_resources(now, self.settings.me);
+        if is_unrecorded && self.is_leaving() {
+            out.push(Output::Warn(
+                "this node leaves resources running, and cannot record that without quorum: the other nodes treat \
+                 it as lost, and sbd, if it is enabled, keeps guarding this host"
+                    .to_owned(),
+            ));
+        }
+        self.let_go(!is_unrecorded, out);
     }
 
     pub(super) fn leave_refused(&mut self, now: Now, node: NodeId, reason: &Rejection) {
@@ -227,7 +245,7 @@ impl NodeCore {
     }
 
     /// This node may go; `in_order`: the others need not make sure that it runs nothing.
-    pub(super) fn let_go(&mut self, in_order: bool, out: &mut Vec<Output>) {
+    fn let_go(&mut self, in_order: bool, out: &mut Vec<Output>) {
         let Some(tools) = self.leaving.finish() else { return };
         for id in tools {
             out.push(Output::Reply { id, outcome: Outcome::done() });

@@ -45,6 +45,20 @@ impl NodeCore {
         if self.pings.has_executor_failed() {
             self.report_fault(now, self.settings.me, Fault::Executor);
         }
+        // Earlier versions do not report a hung executor, and an executor can respond to pings but refuse the DC.
+        let unjoined: Vec<NodeId> = self.controller.unknown_members().collect();
+        for node in self.pings.overdue_joins(&unjoined) {
+            if self.pings.may_judge() {
+                self.report_fault(now, node, Fault::Executor);
+            }
+        }
+    }
+
+    fn has_lost_connection(&self) -> bool {
+        let me = self.settings.me;
+        let record = self.store.records().get(&me);
+        let has_joined = record.is_some_and(|r| r.may_run() && self.view.has_boot(me, r.boot));
+        self.pings.has_lost_connection(has_joined)
     }
 
     fn check_peers(&mut self, now: Now, out: &mut Vec<Output>) {
@@ -62,7 +76,7 @@ impl NodeCore {
         }
         let must_judge_itself = self.is_pair() || self.fencer.is_guarded();
         let is_cut_off = must_judge_itself
-            && (self.pings.late_peers().next().is_some() || self.pings.has_lost_connection());
+            && (self.pings.late_peers().next().is_some() || self.has_lost_connection());
         if is_cut_off || self.withdrawal == Withdrawal::Withdrawn {
             out.push(Output::TestOwnPort);
         }
@@ -98,7 +112,7 @@ impl NodeCore {
     /// Withdraws a node of a pair that reaches neither its peer nor itself, and brings it back later.
     pub(super) fn own_port_tested(&mut self, now: Monotonic, is_open: bool, out: &mut Vec<Output>) {
         let is_withdrawn = self.withdrawal == Withdrawal::Withdrawn;
-        let is_cut_off = self.pings.has_lost_connection();
+        let is_cut_off = self.has_lost_connection();
         if is_open && is_withdrawn {
             self.withdrawal = Withdrawal::Returning { until: now + FAILURE_TIMEOUT_MS };
             out.push(Output::SuspendHeartbeats(false));

@@ -44,6 +44,8 @@ pub(super) struct Host {
     pub(super) executor: Executor,
     /// Its executor takes no commands and responds to no ping.
     pub(super) executor_hangs: bool,
+    /// Its executor responds to nothing but pings.
+    pub(super) executor_ignores_commands: bool,
     pub(super) executor_kills: usize,
     pub(super) port_is_closed: bool,
     pub(super) heartbeats_suspended: bool,
@@ -142,6 +144,7 @@ impl Cluster {
             found: None,
             executor: Executor::new(u128::from(id.0)),
             executor_hangs: false,
+            executor_ignores_commands: false,
             executor_kills: 0,
             port_is_closed: false,
             heartbeats_suspended: false,
@@ -508,6 +511,7 @@ impl Cluster {
                 }
                 Output::Work(job) => self.jobs.push((now.monotonic.0 + self.job_ms, id, life, job)),
                 Output::Executor(_) | Output::PingExecutor if self.hosts[&id].executor_hangs => {}
+                Output::Executor(_) if self.hosts[&id].executor_ignores_commands => {}
                 Output::PingExecutor => own.push(Input::ExecutorResponded),
                 Output::RestartExecutor => self.host(id).executor_kills += 1,
                 Output::TestOwnPort => {

@@ -145,3 +145,30 @@ fn a_removed_node_still_holds_what_it_left_running() {
     world.tell(Event::Config(Arc::new(config)));
     assert!(!plans(&mut world, "start web"));
 }
+
+#[test]
+fn the_entry_of_a_deleted_resource_ends_when_its_node_returns() {
+    let mut world = running(true);
+    configure(&mut world, "", true, false);
+    assert_eq!(world.records[&NodeId(3)].left_running.len(), 1);
+    world.histories.insert(NodeId(3), Vec::new());
+    world.see(&[1, 2, 3], true);
+    world.pass(10);
+    assert_eq!(world.records[&NodeId(3)].left_running, []);
+}
+
+#[test]
+fn a_promotion_waits_for_a_delayed_probe_of_an_instance_that_was_left_promoted() {
+    let mut world = after_maintenance(WEB, true, record("web", "promote", 0, 0, 1));
+    world.sent();
+    let plan = [
+        operation(1, "promote", 1, 0, &[]),
+        operation(2, "stop", 2, 0, &[]),
+        operation(3, "monitor", 3, 0, &[2]),
+    ];
+    world.graphs.push_back(graph(&plan.concat()));
+    world.histories.insert(NodeId(3), Vec::new());
+    world.see(&[1, 2, 3], true);
+    world.pass(10);
+    assert_eq!(world.sent(), ["stop web on ser2"]);
+}

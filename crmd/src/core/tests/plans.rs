@@ -506,7 +506,22 @@ fn a_stop_waits_for_the_probes_of_a_restarted_executor() {
 
 #[test]
 fn without_quorum_no_stop_waits_for_a_resource_on_a_lost_node() {
+    for (policy, is_hidden) in
+        [("stop", true), ("demote", true), ("fence", true), ("freeze", false)]
+    {
+        assert_eq!(hides_lost_resource(policy), is_hidden, "{policy}");
+    }
+}
+
+/// Returns `true` if the scheduler of an unfenced side without quorum sees no resource on a lost node.
+fn hides_lost_resource(policy: &str) -> bool {
     let mut world = World::formed();
+    let mut config = cib::Element::clone(world.controller.config.document().unwrap());
+    let pair = cib::Element::new("nvpair").with("id", "q").with("name", "no-quorum-policy");
+    let set = config.at_mut(&["configuration", "crm_config", "cluster_property_set"]).unwrap();
+    set.push(pair.with("value", policy));
+    world.tell(Event::Config(std::sync::Arc::new(config)));
+    world.pass(10);
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
     world.tell(Event::Replan { reason: "test".into() });
     world.pass(10);
@@ -522,8 +537,8 @@ fn without_quorum_no_stop_waits_for_a_resource_on_a_lost_node() {
     world.pass(10);
     let input = &world.asked.last().unwrap().1;
     assert_eq!(input.get("have-quorum"), Some("0"));
-    assert!(!is_active(input.at(&["status"]).unwrap(), NodeId(2), "web"));
     assert!(is_active(world.controller.status(), NodeId(2), "web"), "the status still shows it");
+    !is_active(input.at(&["status"]).unwrap(), NodeId(2), "web")
 }
 
 #[test]
@@ -560,5 +575,21 @@ fn only_a_dc_unfences_an_empty_node() {
         world.tell(Event::Replan { reason: "test".into() });
         world.pass(10);
         assert_eq!(fence_requests(&world).len(), requests, "{duty:?}, quorate: {quorate}");
+    }
+}
+
+#[test]
+fn a_promotion_waits_for_the_probes_of_its_resource() {
+    for (probe_rc, expected) in [(8, &[][..]), (7, &["promote web on ser3"][..])] {
+        let mut world = World::formed();
+        let plan = [operation(1, "promote", 3, 0, &[]), operation(2, "monitor", 2, 0, &[])];
+        world.graphs.push_back(graph(&plan.concat()));
+        world.tell(Event::Replan { reason: "test".into() });
+        world.pass(10);
+        let probe = world.one();
+        assert_eq!(probe.node, "ser2");
+        world.ends(&probe, probe_rc);
+        world.pass(10);
+        assert_eq!(world.sent(), expected, "the probe ended with {probe_rc}");
     }
 }

@@ -16,6 +16,10 @@ pub(in crate::core) const FAILURE_TIMEOUT_MS: u64 = 30_000;
 /// A node daemon that starts sends heartbeats for up to this long before it has read its log and responds.
 const STARTUP_MS: u64 = 60_000;
 
+/// A member that responds to pings must tell a new DC its history within this time. An executor that gives way to
+/// another log answers only after its stops.
+const JOIN_TIMEOUT_MS: u64 = 180_000;
+
 /// A longer gap between two ticks is a pause of this node, which is not the fault of another process.
 const TICK_GAP_MAX_MS: u64 = 500;
 
@@ -41,6 +45,8 @@ pub(in crate::core) struct Pings {
     isolated_at: u64,
     /// A message of any other member has arrived since this node daemon started.
     has_had_message: bool,
+    /// The members whose history the DC waits for, and since when.
+    unjoined_since: BTreeMap<NodeId, u64>,
 }
 
 impl Pings {
@@ -116,10 +122,22 @@ impl Pings {
         })
     }
 
-    /// Returns `true` if a member is unreachable, and this node has had a working connection before. A node that has
-    /// never had one could have the same fault after each reboot.
-    pub(in crate::core) fn has_lost_connection(&self) -> bool {
-        self.has_had_message && self.peers.keys().any(|node| self.is_unreachable(*node))
+    /// Returns `true` if a member is unreachable, and this node has had a working connection in this boot. A node that
+    /// has never had one could have the same fault after each reboot. `has_joined` covers earlier incarnations.
+    pub(in crate::core) fn has_lost_connection(&self, has_joined: bool) -> bool {
+        (has_joined || self.has_had_message)
+            && self.peers.keys().any(|node| self.is_unreachable(*node))
+    }
+
+    /// Notes the members whose history the DC waits for. Returns those that have missed their deadline.
+    pub(in crate::core) fn overdue_joins(&mut self, unjoined: &[NodeId]) -> Vec<NodeId> {
+        self.unjoined_since.retain(|node, _| unjoined.contains(node));
+        for node in unjoined {
+            self.unjoined_since.entry(*node).or_insert(self.clock_ms);
+        }
+        let overdue =
+            self.unjoined_since.iter().filter(|(_, at)| self.since(**at) >= JOIN_TIMEOUT_MS);
+        overdue.map(|(node, _)| *node).collect()
     }
 
     /// Returns `true` if most members, this one included, have responded for as long as a late member needs to fail.

@@ -227,3 +227,31 @@ fn a_node_record_of_an_earlier_version_leaves_nothing_running_and_is_written_unc
     assert_eq!(serde_json::from_str::<NodeRecord>(&earlier).unwrap(), record);
     assert_eq!(serde_json::to_string(&record).unwrap(), earlier);
 }
+
+#[test]
+fn the_watchdog_stays_armed_when_a_node_without_quorum_leaves_a_resource_running() {
+    for maintenance in ["true", "false"] {
+        let mut cluster = Cluster::with(5, FENCED, &["a", "b"]);
+        let minority = [cluster.home("a")[0], cluster.home("b")[0]];
+        let property = format!(
+            "<configuration><crm_config><cluster_property_set id='p'>\
+             <nvpair id='m' name='maintenance-mode' value='{maintenance}'/>\
+             </cluster_property_set></crm_config></configuration>"
+        );
+        let dc = cluster.dc();
+        cluster.change(dc, &property);
+        cluster.run(1_000);
+        for node in (1..=5).map(NodeId).filter(|node| !minority.contains(node)) {
+            cluster.power_off(node);
+        }
+        cluster.view(&minority, false);
+        cluster.run(1_000);
+        // first the member, then the coordinator
+        for node in [minority[0].max(minority[1]), minority[0].min(minority[1])] {
+            cluster.act(node, Action::Leave { all: false });
+            cluster.run(10_000);
+            assert!(cluster.host(node).left, "n{node}");
+            assert_eq!(cluster.host(node).left_in_order, maintenance == "false", "n{node}");
+        }
+    }
+}

@@ -80,7 +80,12 @@ fn only_the_member_without_a_connection_is_fenced() {
 
 #[test]
 fn a_fenced_node_that_returns_without_a_connection_delays_nothing_and_is_not_fenced_again() {
-    let mut cluster = formed(3, FENCED);
+    for policy in ["stop", "ignore"] {
+        return_without_connection(formed(3, &[FENCED, &[("no-quorum-policy", policy)]].concat()));
+    }
+}
+
+fn return_without_connection(mut cluster: Cluster) {
     let (node, all) = (NodeId(3), [NodeId(1), NodeId(2), NodeId(3)]);
     cut(&mut cluster, node, true);
     assert_eq!(first_fencing(&mut cluster).len(), 1);
@@ -122,4 +127,28 @@ fn a_pause_of_this_node_does_not_count_against_its_executor() {
     cluster.input(NodeId(1), Input::Tick);
     cluster.run(4_000);
     assert_eq!(cluster.host(NodeId(1)).executor_kills, 0);
+}
+
+#[test]
+fn a_member_that_responds_to_pings_but_never_joins_is_fenced() {
+    let mut cluster = formed(3, FENCED);
+    let (node, all) = (cluster.follower(), [NodeId(1), NodeId(2), NodeId(3)]);
+    cluster.host(node).executor_ignores_commands = true;
+    cluster.start(node, false);
+    cluster.view(&all, true);
+    cluster.run(170_000);
+    assert_eq!(cluster.fenced, [""; 0]);
+    assert_eq!(first_fencing(&mut cluster), [format!("reboot n{node}")]);
+}
+
+#[test]
+fn a_node_of_a_pair_withdraws_also_after_a_restart_of_its_daemon() {
+    let mut cluster = formed(2, FENCED);
+    let faulty = NodeId(2);
+    cut(&mut cluster, faulty, true);
+    cluster.host(faulty).port_is_closed = true;
+    cluster.start(faulty, false);
+    cluster.view(&[NodeId(1), faulty], true);
+    cluster.run(2 * DEADLINES_MS);
+    assert!(cluster.host(faulty).heartbeats_suspended);
 }
