@@ -41,6 +41,24 @@ pub(crate) fn is_relied_on(paths: &Paths) -> bool {
     guard_file(paths).exists()
 }
 
+/// The file that passes [`crate::core::Guard::last_proof`] on to the next incarnation of the daemon.
+fn proof_file(paths: &Paths) -> PathBuf {
+    paths.run_dir().join("sbd-proof")
+}
+
+/// Stores the last proof. If that fails, no older one stays behind.
+pub(crate) fn store_proof(paths: &Paths, proof: Option<Monotonic>) {
+    let file = proof_file(paths);
+    if proof.is_none_or(|at| files::replace(&file, at.0.to_string().as_bytes(), NOTE).is_err()) {
+        let _was_absent = fs::remove_file(file);
+    }
+}
+
+/// Returns the last proof of the former incarnation of the daemon.
+pub(crate) fn stored_proof(paths: &Paths) -> Option<Monotonic> {
+    fs::read_to_string(proof_file(paths)).ok()?.parse().ok().map(Monotonic)
+}
+
 /// What the other nodes can rely on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Guard {

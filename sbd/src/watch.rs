@@ -214,7 +214,10 @@ fn hear(socket: &UnixDatagram, events: &Sender<Event>) {
 /// Carries out what the core decides.
 fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result<(), String> {
     be_on_time();
-    let resumed = report::is_relied_on(paths).then(now);
+    let resumed =
+        report::is_relied_on(paths).then(|| report::stored_proof(paths).unwrap_or_else(now));
+    let mut stored_proof = resumed;
+    report::store_proof(paths, resumed.filter(|_| settings.disks.is_empty()));
     let Settings { watchdog_timeout, timeout_action, .. } = *settings;
     let mut guard = Guard::new(settings.disks.len(), watchdog_timeout, timeout_action, resumed);
     if !settings.survives_with_quorum {
@@ -241,6 +244,12 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
             ));
         }
         guard.handle(now(), event, &mut out);
+        // nobody needs the proofs of a host whose cluster is stopped
+        let is_needed = guard.is_relied_on() && guard.last_proof() > stored_proof;
+        if is_needed {
+            stored_proof = guard.last_proof();
+            report::store_proof(paths, stored_proof);
+        }
         for effect in out.drain(..) {
             match effect {
                 Effect::Arm { seconds, is_relied_on } => {

@@ -21,6 +21,9 @@ const CLASS: &str = "/sys/class/watchdog";
 /// The time of a test.
 const TEST_SECONDS: u32 = 5;
 
+/// The timeouts that are tried for a watchdog that a feeder takes over. Hardware has upper limits.
+const IDLE_SECONDS: [u32; 4] = [600, 240, 60, 30];
+
 /// Sets the time after which a watchdog resets the host, in seconds (`WDIOC_SETTIMEOUT`).
 const SET_TIMEOUT: ioctl::Opcode = ioctl::opcode::read_write::<i32>(b'W', 6);
 
@@ -136,6 +139,11 @@ impl Watchdog {
         if !has_nowayout(&self.path) && disable(&self.device) != Err(Errno::BUSY) {
             return self.device.write_all(b"V").map_err(stays_on);
         }
+        // At shutdown systemd ends the feeder, and the rest of the shutdown must fit into one timeout.
+        let _longest = IDLE_SECONDS
+            .into_iter()
+            .filter(|seconds| *seconds > self.seconds)
+            .find(|seconds| set_time(&self.device, *seconds).is_ok());
         self.feeder.start(self.device).map_err(stays_on)?;
         tracing::warn!(
             "the watchdog {path} cannot be switched off (nowayout): the process sbd-feeder feeds it until sbd \

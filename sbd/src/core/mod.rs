@@ -98,7 +98,8 @@ pub struct Guard {
 
 impl Guard {
     /// Makes one for so many disks. The watchdog's time is that of the disks, if there are any.
-    /// `resumed`: when it began, if a former incarnation of this daemon was relied on.
+    /// `resumed`: if a former incarnation of this daemon was relied on, its [`Self::last_proof`], or else the
+    /// present time.
     pub fn new(
         disks: usize,
         watchdog_seconds: u32,
@@ -123,6 +124,19 @@ impl Guard {
     /// Makes the loss of the disks end this host even while it has quorum.
     pub fn require_disks(&mut self) {
         self.survives_with_quorum = false;
+    }
+
+    /// Returns the time from which the host's remaining life counts, if only its watchdog fences it.
+    ///
+    /// The next incarnation of this daemon must resume from this time. The kernel feeds the watchdog once more when
+    /// this process dies, so a fresh start would let the host live for longer than the other nodes wait.
+    pub fn last_proof(&self) -> Option<Monotonic> {
+        self.fed.filter(|_| self.disks.is_empty())
+    }
+
+    /// Returns `true` while the other nodes rely on the end of this host.
+    pub fn is_relied_on(&self) -> bool {
+        self.is_relied_on
     }
 
     /// Advances by one event and appends what the caller must now do to `out`.

@@ -193,3 +193,13 @@ fn quorum_does_not_replace_the_disks_if_they_are_required() {
         assert_eq!(story.ends_after(), Some(if is_required { 1 } else { 5 }));
     }
 }
+
+#[test]
+fn a_restart_of_the_daemon_does_not_lengthen_the_life_of_a_host_without_quorum() {
+    let mut story = Story::new(0);
+    story.cluster(ClusterState::Whole);
+    story.now += 4_000;
+    story.cluster(lost());
+    story.guard = Guard::new(0, 5, ACTION, story.guard.last_proof());
+    assert_eq!(story.ends_after(), Some(1));
+}

@@ -82,6 +82,8 @@ pub(crate) struct Sbd {
     pub(crate) expires_at: Option<u64>,
     /// `/run/systole/sbd-guard` exists.
     pub(crate) is_relied_on: bool,
+    /// The content of `/run/systole/sbd-proof`.
+    pub(crate) last_proof: Option<model::Monotonic>,
     /// The mailbox was emptied in this boot.
     pub(crate) has_cleared_mailbox: bool,
     /// The mailbox holds `reset`. It outlasts a boot.

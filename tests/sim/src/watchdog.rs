@@ -33,7 +33,13 @@ impl World {
 
     /// Kills the daemon. It starts again with its next tick, and the watchdog keeps running.
     pub(crate) fn kill_sbd(&mut self, node: NodeId) {
-        self.host(node).sbd.guard = None;
+        let Some(guard) = self.host(node).sbd.guard.take() else { return };
+        let sbd = &mut self.host(node).sbd;
+        sbd.last_proof = guard.last_proof().or(sbd.last_proof);
+        if sbd.expires_at.is_some() && guard.last_proof().is_some() {
+            // the kernel feeds a watchdog that is closed unexpectedly
+            self.feed_watchdog(node);
+        }
     }
 
     /// Starts the daemon if it does not run, lets it read its disk, and tells it the time.
@@ -49,7 +55,7 @@ impl World {
         }
         if sbd.guard.is_none() {
             let action = TimeoutAction { ending: Ending::Reboot, flush: false };
-            let resumed = sbd.is_relied_on.then_some(Monotonic(now));
+            let resumed = sbd.is_relied_on.then_some(sbd.last_proof.unwrap_or(Monotonic(now)));
             sbd.guard = Some(Guard::new(has_disk.into(), TIMEOUTS.watchdog, action, resumed));
         }
         let event = if has_disk { read_mailbox(sbd, now) } else { Event::Tick };
