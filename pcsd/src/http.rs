@@ -196,14 +196,25 @@ async fn answer(request: Request<Incoming>, source: Source, remote: &Arc<Remote>
     if body.size_hint().lower() > admitted.body_max() as u64 {
         return too_large();
     }
-    let read = tokio::time::timeout(PATIENCE, Limited::new(body, admitted.body_max()).collect());
+    let read = tokio::time::timeout(PATIENCE, read_body(body, admitted.body_max()));
     let body = match read.await {
-        Ok(Ok(body)) => body.to_bytes(),
-        Ok(Err(_)) => return too_large(),
+        Ok(Some(body)) => body,
+        Ok(None) => return too_large(),
         Err(_) => return Reply { status: 408, body: "the request took too long".to_owned() },
     };
     let form = Form::parse(head.uri.query().unwrap_or(""), &body);
     remote.answer(admitted, Client::of(&head.headers), form).await
+}
+
+/// Reads a body of at most `max` bytes. Each frame is copied, because even a tiny one keeps a whole read buffer alive.
+async fn read_body(body: Incoming, max: usize) -> Option<Vec<u8>> {
+    let (mut body, mut bytes) = (Limited::new(body, max), Vec::new());
+    while let Some(frame) = body.frame().await {
+        if let Some(data) = frame.ok()?.data_ref() {
+            bytes.extend_from_slice(data);
+        }
+    }
+    Some(bytes)
 }
 
 fn respond(reply: Reply) -> Response<Full<Bytes>> {

@@ -199,7 +199,10 @@ impl Watcher {
         for side in [&mut before, &mut after] {
             side.retain_children(|child| child.name() == "configuration");
         }
-        let masking = Masking::new(|agent| secrets::recorded(document, agent));
+        // The status section does not list the secrets of fence agents, so all their parameters are masked.
+        let masking = Masking::new(|agent| {
+            secrets::recorded(document, agent).filter(|_| agent.class != "stonith")
+        });
         let changes =
             cib::patch_words::in_words(&before, &cib::patch::diff(&before, &after), &masking);
         let field = |name: &str| document.get(name).unwrap_or_default();

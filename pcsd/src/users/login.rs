@@ -32,7 +32,7 @@ pub(crate) enum Login {
 /// The log-ins in progress and the recent failures.
 #[derive(Debug)]
 pub(crate) struct Logins {
-    checks: Semaphore,
+    checks: Arc<Semaphore>,
     /// Each source has one check at a time. So parallel guesses cannot pass the limit or occupy all checks.
     turns: Mutex<BTreeMap<Source, Weak<Semaphore>>>,
     throttle: Mutex<Throttle>,
@@ -41,7 +41,7 @@ pub(crate) struct Logins {
 impl Logins {
     pub(crate) fn new() -> Self {
         Self {
-            checks: Semaphore::new(CHECKS_AT_ONCE),
+            checks: Arc::new(Semaphore::new(CHECKS_AT_ONCE)),
             turns: Mutex::default(),
             throttle: Mutex::default(),
         }
@@ -75,14 +75,19 @@ impl Logins {
         if let Some(wait) = wait {
             return Login::Throttled(wait);
         }
+        // An attempt waits as a part of its connection, so the limit on connections bounds the queue.
+        let Ok(permit) = Arc::clone(&self.checks).acquire_owned().await else {
+            return Login::Refused;
+        };
         let (this, paths, user, password) =
             (Arc::clone(self), paths.clone(), user.to_owned(), password.to_owned());
         // The attempt runs in a task, so it counts even if the client hangs up.
         let attempt = tokio::spawn(async move {
-            let (_turn, _permit) = (turn, this.checks.acquire().await);
+            let _turn = turn;
             if is_right(&paths, &user, &password).await {
                 return Login::Accepted;
             }
+            drop(permit);
             tracing::warn!(user, from = %source, "wrong user or password");
             tokio::time::sleep(FAILURE_DELAY).await;
             this.throttle().fail(source, Instant::now());
