@@ -348,10 +348,18 @@ fn names_another_host(value: impl Fn(&str) -> Option<std::ffi::OsString>) -> Opt
 #[allow(clippy::needless_pass_by_value, reason = "for map_err")]
 fn failed(status: tonic::Status) -> LiveError {
     match status.code() {
+        tonic::Code::Unavailable if is_timeout(&status) => LiveError::Failed(
+            "it hangs; a change may still take effect when it continues".to_owned(),
+        ),
         tonic::Code::Unavailable => LiveError::NotRunning,
         tonic::Code::PermissionDenied => LiveError::Denied(status.message().to_owned()),
         _ => LiveError::Failed(status.message().to_owned()),
     }
+}
+
+/// Returns `true` if a call has failed because the node daemon did not respond to a ping.
+fn is_timeout(status: &tonic::Status) -> bool {
+    model::find_cause(status).is_some_and(hyper::Error::is_timeout)
 }
 
 impl From<LiveError> for SourceError {

@@ -17,6 +17,12 @@ pub fn with_causes(error: &dyn Error) -> String {
     text
 }
 
+/// Returns the first cause of an error that has the type `E`.
+pub fn find_cause<E: Error + 'static>(error: &dyn Error) -> Option<&E> {
+    std::iter::successors(error.source(), |cause| (*cause).source())
+        .find_map(|cause| cause.downcast_ref())
+}
+
 #[cfg(test)]
 mod tests {
     use std::fmt;

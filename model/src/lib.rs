@@ -24,7 +24,7 @@ pub mod view;
 
 pub use agent_action::{AgentAction, OperationName};
 pub use boolean::{BOOLEANS, is_true, read_boolean};
-pub use causes::with_causes;
+pub use causes::{find_cause, with_causes};
 pub use codes::{ExecStatus, ExitCode, OcfCode};
 pub use identity::{
     Authority, BootId, ExecutorId, Generation, Incarnation, NodeId, NodeName, ResourceId, Term,

@@ -11,6 +11,9 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_hung_executor_is_restarted_and_its_dead_resource_is_recovered", || {
         World::tell_fenced(2, hung_executor)
     }),
+    ("a_command_does_not_wait_for_ever_for_a_hung_node_daemon", || {
+        World::tell_formed(1, 1, hung_daemon)
+    }),
 ];
 
 fn left_running(world: &mut World) -> Told {
@@ -56,4 +59,15 @@ fn hung_executor(world: &mut World) -> Told {
     world.until_says(1 - home, "pcs status", &[&warning])?;
     world.refuses(1 - home, "pcs cluster doctor", &[&warning])?;
     world.says(0, "pcs stonith history", &["No fencing is remembered"]).map(drop)
+}
+
+fn hung_daemon(world: &mut World) -> Told {
+    let daemons = world.host(0).processes_like(&World::role("node"))?;
+    let signal = |signal| {
+        daemons.iter().try_for_each(|pid| kill(*pid, signal)).map_err(std::io::Error::from)
+    };
+    signal(Signal::SIGSTOP)?;
+    let refused = world.refuses(0, "cibadmin --query", &["it hangs"]);
+    signal(Signal::SIGCONT)?;
+    refused.map(drop)
 }
