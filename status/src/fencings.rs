@@ -78,14 +78,19 @@ impl Fencing {
     }
 }
 
+/// Sorts by time. The times are whole seconds, so the order of `all`, oldest first, decides a tie.
+fn newest_first(all: &[Fencing]) -> Vec<&Fencing> {
+    let mut sorted: Vec<&Fencing> = all.iter().rev().collect();
+    sorted.sort_by_key(|fencing| std::cmp::Reverse((fencing.began, fencing.ended)));
+    sorted
+}
+
 /// Returns those that stand so, the newest first. Of failures of the same kind the last one is
 /// enough, and none is there where a later try went well.
 pub fn shown(all: &[Fencing], outcome: Outcome) -> Vec<&Fencing> {
-    let mut newest_first: Vec<&Fencing> = all.iter().collect();
-    newest_first.sort_by_key(|fencing| std::cmp::Reverse((fencing.began, fencing.ended)));
     let mut seen: Vec<(&str, &str)> = Vec::new();
     let mut found = Vec::new();
-    for fencing in newest_first {
+    for fencing in newest_first(all) {
         let kind = (fencing.target.as_str(), fencing.action.as_str());
         let is_over = outcome == Outcome::Failed && seen.contains(&kind);
         if fencing.outcome != Outcome::Pending {
@@ -101,9 +106,7 @@ pub fn shown(all: &[Fencing], outcome: Outcome) -> Vec<&Fencing> {
 /// Returns `<fence_history>`.
 pub fn xml(all: &[Fencing]) -> Element {
     let mut history = Element::new("fence_history").with("status", "0");
-    let mut newest_first: Vec<&Fencing> = all.iter().collect();
-    newest_first.sort_by_key(|fencing| std::cmp::Reverse((fencing.began, fencing.ended)));
-    for fencing in newest_first {
+    for fencing in newest_first(all) {
         let (status, extended) = match fencing.outcome {
             Outcome::Pending => ("pending", "pending"),
             Outcome::Done => ("success", "success"),

@@ -66,7 +66,13 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
             term: leadership.term.0,
             generation: leadership.generation.0,
             voters: consensus.voters().into_iter().map(name).collect(),
-            obstacle: consensus.obstacle().map(|obstacle| in_words(&obstacle, &name, &membership)),
+            obstacle: consensus.obstacle().map(|obstacle| match core.fencer().targets().next() {
+                // the survivor of a pair ignores the log of its target
+                Some(target) if obstacle == Obstacle::NoLeader && consensus.voters().len() == 2 => {
+                    format!("there is no DC until the fencing of {} has ended", target.name)
+                }
+                _ => in_words(&obstacle, &name, &membership),
+            }),
         },
         busy: !core.controller().is_idle(),
         // to a node that was removed all others look lost, and nothing there waits for them
