@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Member, Monotonic, NodeId, Safeguard, View};
 
-use super::agreement::{self, Candidates, Choice};
+use super::agreement::{self, Choice};
 use super::beat::{Heartbeat, Proposal, ViewStamp, heartbeat_interval_ms};
 use super::event::{Effect, Event, Fault, GroupConf, Identity, PeerChange, Unreadable, Warning};
 use super::peer::{Contact, Heard, Peer};
@@ -196,7 +196,12 @@ impl Group {
             let outbid = peer.outbid_since.map(|since| since + patience);
             let contact = peer.contact.as_ref();
             let taken = contact.map(|contact| contact.taken_from);
-            outbid.into_iter().chain(taken).chain(contact.and_then(|c| c.presumed_until))
+            let settled = contact.map(|contact| contact.usable_since() + patience);
+            outbid
+                .into_iter()
+                .chain(taken)
+                .chain(settled)
+                .chain(contact.and_then(|c| c.presumed_until))
         });
         let alone = self.installed.is_none().then(|| self.search_ends());
         peers.chain(alone).chain(self.history.last_man_standing_at)
@@ -436,106 +441,6 @@ impl Group {
             && !theirs.members.contains(&self.me.node)
     }
 
-    /// Returns number and digest of the view a peer is in. A peer that proposed our view counts as
-    /// being in it: it installs the view when it hears our proposal, and only a later heartbeat says so.
-    fn view_of(&self, contact: &Contact) -> Option<(u64, u64)> {
-        let theirs = contact.last.installed.as_ref().map(|view| (view.number, view.digest));
-        let wanted = (contact.last.proposal.number, contact.last.proposal.digest);
-        let ours = self.installed.as_ref().map(|own| (own.stamp.number, own.stamp.digest));
-        ours.filter(|ours| *ours == wanted && theirs.is_none_or(|view| view.0 < ours.0)).or(theirs)
-    }
-
-    /// Collects what all members of a set know alike.
-    fn candidates(&self, now: Monotonic) -> Candidates {
-        let mut all = Candidates::default();
-        let me = self.me.node;
-        all.votes.insert(me, self.own_votes());
-        if let Some(installed) = &self.installed {
-            all.views.insert(me, (installed.stamp.number, installed.stamp.digest));
-        }
-        let taken: BTreeMap<NodeId, &Contact> = self
-            .peers
-            .iter()
-            .filter(|(node, peer)| self.is_taken(now, **node, peer))
-            .filter_map(|(node, peer)| Some((*node, peer.contact.as_ref()?)))
-            .collect();
-        let in_view = |node: &NodeId| {
-            self.installed.as_ref().is_some_and(|i| i.view.members.contains_key(node))
-        };
-        let says = |one: &Contact, two: NodeId| {
-            one.last.is_mutual_with(two) || (one.is_presumed(now) && in_view(&two))
-        };
-        let suspects = self.suspects(now);
-        // The node that the other one has lost is in doubt, unless only the accuser was missed here.
-        let in_doubt = |accused: NodeId, accuser: NodeId| {
-            let is_unreliable = suspects.contains(&accuser) && !suspects.contains(&accused);
-            if is_unreliable { accuser } else { accused }
-        };
-        for (node, contact) in &taken {
-            let about_us = contact.last.report_on(me, self.me.incarnation);
-            if about_us.is_some_and(|report| report.mutual) || contact.is_presumed(now) {
-                all.connect(me, *node);
-            }
-            all.votes.insert(*node, contact.last.votes);
-            if let Some(view) = self.view_of(contact) {
-                all.views.insert(*node, view);
-            }
-            for (other, theirs) in taken.range(..node) {
-                // Only members of one view accuse each other. A doubt that depended on this node's view
-                // alone would make it prefer another set than its peers do, and no view would form.
-                let are_together = in_view(node)
-                    && in_view(other)
-                    && self.view_of(contact) == self.view_of(theirs);
-                match (says(contact, *other), says(theirs, *node)) {
-                    (true, true) => all.connect(*node, *other),
-                    (true, false) if are_together => {
-                        all.doubted.insert(in_doubt(*node, *other));
-                    }
-                    (false, true) if are_together => {
-                        all.doubted.insert(in_doubt(*other, *node));
-                    }
-                    (false, false) | (true, false) | (false, true) => {}
-                }
-            }
-        }
-        all
-    }
-
-    /// Finds the best set whose members may come. One who wants a better set without us counts
-    /// as ours until that has stayed a wish for too long.
-    fn choose(&mut self, now: Monotonic) -> Choice {
-        let all = self.candidates(now);
-        let patience = self.patience_ms();
-        let mut without = BTreeSet::new();
-        let mut outbid = BTreeSet::new();
-        let choice = loop {
-            let choice = all.best(self.me.node, &without);
-            let before = without.len();
-            for node in choice.members.iter().filter(|node| **node != self.me.node) {
-                let Some(peer) = self.peers.get_mut(node) else { continue };
-                let Some(contact) = &peer.contact else { continue };
-                let wish = &contact.last.proposal;
-                if wish.members.contains(&self.me.node) || !choice.is_beaten_by(wish) {
-                    continue;
-                }
-                outbid.insert(*node);
-                let since = *peer.outbid_since.get_or_insert(now);
-                if now.since(since) >= patience {
-                    without.insert(*node);
-                }
-            }
-            if without.len() == before {
-                break choice;
-            }
-        };
-        for (node, peer) in &mut self.peers {
-            if !outbid.contains(node) {
-                peer.outbid_since = None;
-            }
-        }
-        choice
-    }
-
     /// Proposes the best set, and installs it when all its members propose the same. Tells whether
     /// it did.
     fn agree(&mut self, now: Monotonic, out: &mut Vec<Effect>) -> bool {
@@ -622,7 +527,13 @@ impl Group {
         let claims = self.claims(&stamp.members);
         self.history.enter(&claims);
         let members = members.into_iter().map(|member| (member.id, member)).collect();
+        let had_quorum = self.quorum.quorate;
         self.judge(stamp.number, &claims);
+        if self.quorum.quorate && !had_quorum {
+            // This node was itself apart from the majority, so its losses say nothing about the absent nodes.
+            let absent = self.peers.iter_mut().filter(|(node, _)| !stamp.members.contains(node));
+            absent.for_each(|(_, peer)| peer.forgive(now));
+        }
         let view = View { number: stamp.number, members, quorate: self.quorum.quorate };
         out.push(Effect::View(view.clone()));
         self.installed = Some(Installed { stamp, view, at: now });
@@ -657,7 +568,7 @@ impl Group {
                     && peer.contact.as_ref().is_some_and(|contact| {
                         contact.hears_us
                             && !contact.last.leaving
-                            && now.since(contact.hears_us_since.max(contact.taken_from)) >= patience
+                            && now.since(contact.usable_since()) >= patience
                             && now.since(installed.at) >= patience
                     })
             })
@@ -776,6 +687,7 @@ fn peers_of(conf: &GroupConf, me: NodeId) -> BTreeMap<NodeId, Peer> {
 
 mod ballot;
 mod blame;
+mod choice;
 #[cfg(test)]
 #[allow(clippy::wildcard_enum_match_arm, reason = "a story looks for one effect among many")]
 mod simulation;

@@ -124,16 +124,30 @@ impl Contact {
 
     /// Returns `true` if the contact is overdue, or was so recently.
     pub(super) fn was_missed(&self, now: Monotonic, token_ms: u64) -> bool {
-        let is_recent = |at| now.since(at) < MISS_MEMORY_TOKENS * token_ms;
-        self.is_overdue(now) || self.missed_at.is_some_and(is_recent)
+        self.last_missed(now, token_ms).is_some()
+    }
+
+    /// Returns the last time at which the contact was overdue, if that was recently.
+    pub(super) fn last_missed(&self, now: Monotonic, token_ms: u64) -> Option<Monotonic> {
+        let is_recent = |at: &Monotonic| now.since(*at) < MISS_MEMORY_TOKENS * token_ms;
+        if self.is_overdue(now) { Some(now) } else { self.missed_at.filter(is_recent) }
     }
 
     /// Begins the token anew after a standstill of this node. This works once in a silence, so that a
     /// node that stands still again and again still notices a death.
     pub(super) fn renew_token(&mut self, now: Monotonic) {
+        if self.is_overdue(now) {
+            // it was late before the standstill
+            self.missed_at = Some(now);
+        }
         if !std::mem::replace(&mut self.is_renewed, true) {
             self.grace_ms = self.grace_ms.max(now.since(self.heard_at));
         }
+    }
+
+    /// Returns the time from which it hears us and need not prove itself any more.
+    pub(super) fn usable_since(&self) -> Monotonic {
+        self.hears_us_since.max(self.taken_from)
     }
 
     pub(super) fn is_presumed(&self, now: Monotonic) -> bool {
@@ -321,6 +335,16 @@ impl Peer {
         };
         self.flaps = Some((contact.incarnation, now, times.saturating_add((!is_own_fault).into())));
         Some(contact)
+    }
+
+    /// Forgets how often it was lost, and ends the time in which it must prove itself.
+    pub(super) fn forgive(&mut self, now: Monotonic) {
+        if let Some((_, _, times)) = &mut self.flaps {
+            *times = 0;
+        }
+        if let Some(contact) = &mut self.contact {
+            contact.taken_from = contact.taken_from.min(now);
+        }
     }
 
     /// Takes down or up the links whose state changed and names them.

@@ -8,7 +8,7 @@
 //!   while another member still hears that one.
 //! - Every other node sides with the member whose heartbeats it has received on time.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use model::{Monotonic, NodeId, Safeguard};
 
@@ -20,6 +20,20 @@ use super::Group;
 /// Heartbeat intervals between the moments at which two isolated nodes give up. If both left at once,
 /// the remaining members could lose their quorum.
 const STAGGER_BEATS: u64 = 3;
+
+/// The members whose heartbeats were recently late, and when that was last.
+pub(super) struct Suspects {
+    missed_at: BTreeMap<NodeId, Monotonic>,
+    token_ms: u64,
+}
+
+impl Suspects {
+    /// Returns `true` if `other` was missed, and `one` was on time for the whole token before that.
+    pub(super) fn is_steadier(&self, one: NodeId, other: NodeId) -> bool {
+        let Some(other_at) = self.missed_at.get(&other) else { return false };
+        self.missed_at.get(&one).is_none_or(|at| other_at.since(*at) >= self.token_ms)
+    }
+}
 
 impl Group {
     /// Returns the other members of the view that are in contact.
@@ -84,29 +98,29 @@ impl Group {
     }
 
     /// Returns the members whose heartbeats were recently late here, unless the fault may be this node's.
-    pub(super) fn suspects(&self, now: Monotonic) -> BTreeSet<NodeId> {
-        if !Safeguard::IsolatedNodeAbstains.is_enabled() || self.is_isolated(now) {
-            return BTreeSet::new();
-        }
-        let contacts = self.member_contacts();
-        let missed = contacts.filter(|(_, contact)| contact.was_missed(now, self.conf.token_ms));
-        missed.map(|(node, _)| node).collect()
+    pub(super) fn suspects(&self, now: Monotonic) -> Suspects {
+        let token_ms = self.conf.token_ms;
+        let abstains = !Safeguard::IsolatedNodeAbstains.is_enabled() || self.is_isolated(now);
+        let contacts = self.member_contacts().filter(|_| !abstains);
+        let missed = contacts
+            .filter_map(|(node, contact)| Some((node, contact.last_missed(now, token_ms)?)));
+        Suspects { missed_at: missed.collect(), token_ms }
     }
 
-    /// Bars each suspect that a steady member has lost. The set without that member is then smaller
+    /// Bars each suspect that a steadier member has lost. The set without that member is then smaller
     /// than the set without the suspect, so all members choose the same one, whatever their version.
     pub(super) fn second_losses(&mut self, now: Monotonic) {
         let suspects = self.suspects(now);
         let is_lost_by_another = |suspect: &NodeId| {
             self.member_contacts().any(|(witness, contact)| {
-                !suspects.contains(&witness)
+                suspects.is_steadier(witness, *suspect)
                     && !contact.is_presumed(now)
                     && self.is_taken(now, witness, &self.peers[&witness])
                     && contact.last.is_mutual_with(self.me.node)
                     && !contact.last.is_mutual_with(*suspect)
             })
         };
-        let lost = suspects.iter().copied().filter(is_lost_by_another).collect();
+        let lost = suspects.missed_at.keys().copied().filter(is_lost_by_another).collect();
         self.bar(lost);
     }
 
@@ -135,11 +149,15 @@ impl Group {
                 && !contact.last.leaving
                 && !contact.is_overdue(now)
         });
-        let listen_ms = gave_up.map(|(_, contact)| contact.overdue_ms()).max();
-        if let Some(ms) = listen_ms
-            && 2 * next.len() <= view.members.len()
-            && Safeguard::PausedNodeListens.is_enabled()
-        {
+        let (count, overdue_ms) = gave_up
+            .fold((0, 0), |(count, ms), (_, contact)| (count + 1, contact.overdue_ms().max(ms)));
+        let listen_ms = if 2 * next.len() <= view.members.len() {
+            Some(overdue_ms).filter(|_| count > 0)
+        } else {
+            // One broken link costs one member. A second one was lost in a race between two proposals, and is back soon.
+            Some(self.conf.token_ms).filter(|_| count > 1)
+        };
+        if let Some(ms) = listen_ms.filter(|_| Safeguard::PausedNodeListens.is_enabled()) {
             out.push(Effect::Listen { ms });
         }
     }

@@ -704,3 +704,36 @@ fn a_quiet_group_sends_ten_heartbeats_a_second_and_no_more() {
     let sent = net.host(1).group.sequence - before;
     assert!((99..=101).contains(&sent), "{sent}");
 }
+
+#[test]
+fn newcomers_that_do_not_hear_a_member_yet_do_not_push_it_out() {
+    let mut net = formed(Net::new(5, 1, VoteRules::default(), 1));
+    [4, 5].into_iter().for_each(|id| net.crash(id));
+    net.run(2_000);
+    net.take_effects(1);
+    for id in [4, 5] {
+        net.cut_both(id, 3);
+        net.start(id, false);
+    }
+    net.run(300);
+    net.heal();
+    net.run(1_000);
+    assert!(net.views_seen(1).iter().all(|(_, view)| view.members.contains_key(&NodeId(3))));
+    assert_eq!(net.view(1), [1, 2, 3, 4, 5]);
+}
+
+#[test]
+fn a_node_that_regains_quorum_does_not_hold_its_own_losses_against_a_peer() {
+    let mut net = formed(Net::new(3, 1, VoteRules::default(), 1));
+    net.crash(3);
+    for wait_ms in [3_500, 3_500, 3_500, 200] {
+        net.cut_both(1, 2);
+        net.run(1_500);
+        net.heal();
+        net.run(wait_ms);
+    }
+    assert_eq!(net.view(1), [1], "each waits for the other to prove itself");
+    net.start(3, false);
+    net.run(400);
+    assert_eq!(net.view(1), [1, 2, 3]);
+}
