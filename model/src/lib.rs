@@ -39,3 +39,8 @@ pub use safeguard::Safeguard;
 pub use score::{Score, leading_number};
 pub use time::{Monotonic, WallTime};
 pub use view::{Member, View};
+
+/// Returns `true` for the default of a type. Stored formats leave such values out.
+pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}

@@ -118,6 +118,7 @@ struct Slot {
 pub struct Attributes {
     me: NodeId,
     time: u64,
+    revision: u64,
     slots: BTreeMap<(NodeId, String), Slot>,
     boots: BTreeMap<NodeId, BootId>,
     /// What was told of a boot that is not the one known here: of an earlier one, or of one that
@@ -133,6 +134,7 @@ impl Attributes {
         Self {
             me,
             time: since,
+            revision: 0,
             slots: BTreeMap::new(),
             boots: BTreeMap::new(),
             early: BTreeMap::new(),
@@ -154,6 +156,11 @@ impl Attributes {
     /// ones.
     pub fn everything(&self) -> impl Iterator<Item = &AttributeChange> {
         self.slots.values().map(|slot| &slot.latest)
+    }
+
+    /// Returns a number that changes whenever an attribute of this node is written.
+    pub fn revision(&self) -> u64 {
+        self.revision
     }
 
     /// Returns when a `Tick` is next needed.
@@ -218,6 +225,7 @@ impl Attributes {
 
     fn take(&mut self, now: Monotonic, change: AttributeChange, out: &mut Vec<Effect>) {
         let key = (change.node, change.name.clone());
+        self.revision += u64::from(change.node == self.me);
         let slot = match self.slots.get_mut(&key) {
             Some(slot) if slot.latest.stamp >= change.stamp => return,
             Some(slot) => {

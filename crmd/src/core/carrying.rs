@@ -108,6 +108,17 @@ impl Controller {
             return;
         }
         let (done, _, waiting, failed) = transition.runner.counts();
+        let is_whole = failed == 0 && transition.runner.aborted().is_none();
+        let circle = if is_whole { transition.runner.circle() } else { Vec::new() };
+        if let Some(unfencing) =
+            circle.iter().find(|action| action.meta("stonith_action") == Some("on"))
+        {
+            // The unfencing waits for the stop of a resource that is restarted for it. That stop may wait for a probe,
+            // and all probes wait for the unfencing.
+            transition.runner.release(unfencing.id);
+            self.transition = Some(transition);
+            return self.carry_on(now, out);
+        }
         let what = match transition.runner.aborted() {
             Some(abort) if waiting > 0 => What::Aborted { plan, reason: abort.reason.clone() },
             Some(_) | None => What::Finished { plan, done, skipped: waiting + failed },
@@ -115,11 +126,9 @@ impl Controller {
         if done + waiting + failed > 0 {
             Self::journal(now, what, out);
         }
-        let is_whole = failed == 0 && transition.runner.aborted().is_none();
         if is_whole && self.is_idle() {
             self.members.note_probed(&restarted);
         }
-        let circle = if is_whole { transition.runner.circle() } else { Vec::new() };
         self.planning.note_circle(circle.into_iter().filter_map(describe).collect());
         self.forget_probed(now, out);
         if let Some(reason) = transition.follow_up {
@@ -177,8 +186,9 @@ impl Controller {
             (ActionKind::Cluster, Task::Shutdown) => match executing_node(action) {
                 // the scheduler takes a silent member for an empty one; that is nobody's word
                 Some(node) if !self.members.answers(node) => Began::Failed,
-                // a probe may find a resource that must be stopped or remembered
-                Some(node) if self.is_probing_node(node) => Began::NotYet,
+                // A probe may find a resource that must be stopped or remembered. Any other operation may delay
+                // such a probe, or be missing from the history after a cleanup or a restart of the executor.
+                Some(node) if self.has_operation_on(node) => Began::NotYet,
                 Some(node) => {
                     self.let_go(now, node, status, out);
                     Began::Done
@@ -222,6 +232,11 @@ impl Controller {
             return if *as_wanted { Began::Done } else { Began::Failed };
         }
         if starts && resource.class != "stonith" && self.unknown_members().next().is_some() {
+            return Began::NotYet;
+        }
+        // Without fencing nothing else keeps a start from overtaking a node that is about to join.
+        let listens = now.monotonic < self.listens_until && !self.config.options().fencing;
+        if starts && listens && self.not_joined().next().is_some() {
             return Began::NotYet;
         }
         if !key.is_cancellation && self.is_busy(key.node, &key.resource) {

@@ -45,6 +45,8 @@ pub struct Controller {
     pub(super) fencings: Fencings,
     /// The nodes that any member's fencer is fencing.
     pub(super) being_fenced: BTreeSet<NodeId>,
+    /// See [`Event::Listen`].
+    pub(super) listens_until: Monotonic,
     pub(super) quarantines: Quarantines,
     pub(super) reunion: Reunion,
 }
@@ -69,6 +71,7 @@ impl Controller {
             in_flight: Operations::default(),
             fencings: Fencings::default(),
             being_fenced: BTreeSet::new(),
+            listens_until: Monotonic(0),
             quarantines: Quarantines::default(),
             reunion: Reunion::None,
         }
@@ -105,6 +108,7 @@ impl Controller {
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),
             Event::CutOff(record) => self.propose(now, record, out),
+            Event::Listen { until } => self.listens_until = until,
             Event::BeingFenced(nodes) => self.set_being_fenced(now, nodes, out),
             Event::Unfenced { node, boot } => self.unfenced(now, node, boot, out),
             Event::FencingFailed { node, boot, ends_boot, reason } => {
@@ -419,9 +423,21 @@ impl Controller {
 
     /// Gives a record to the log, unless it stands there or is on its way.
     pub(super) fn propose(&mut self, now: Now, record: NodeRecord, out: &mut Vec<Effect>) {
+        let record = self.with_readmissions(record);
         if self.duty() == Duty::Dc && self.records.propose(now.monotonic, &record) {
             out.push(Effect::Record(record));
         }
+    }
+
+    /// Continues the count of readmissions from the record that a new one replaces.
+    pub(super) fn with_readmissions(&self, record: NodeRecord) -> NodeRecord {
+        let former = self.records.proposed(record.node).or_else(|| self.records.get(record.node));
+        let readmissions = former.filter(|former| former.boot == record.boot).map_or(0, |former| {
+            let is_readmitted =
+                former.state == RecordState::Fenced && record.state != RecordState::Fenced;
+            former.readmissions.saturating_add(is_readmitted.into())
+        });
+        NodeRecord { readmissions, ..record }
     }
 
     fn repeat_proposals(&mut self, now: Now, out: &mut Vec<Effect>) {

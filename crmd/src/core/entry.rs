@@ -53,6 +53,10 @@ pub struct NodeRecord {
     /// For `Clean`: the resources that the node did not stop. For `Active`: those of them that are not probed yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_running: Vec<LeftRunning>,
+    /// How often the node became `Active` again after it was `Fenced` in this boot. Fencings from before the last
+    /// time prove nothing.
+    #[serde(default, skip_serializing_if = "model::is_default")]
+    pub readmissions: u32,
 }
 
 /// A resource that was active on a node when the node left in order.
@@ -95,7 +99,16 @@ impl NodeRecord {
     /// Makes a record that needs no proof.
     pub fn new(node: NodeId, boot: BootId, state: RecordState) -> Self {
         let (proof, left_running) = (String::new(), Vec::new());
-        Self { node, boot, state, proof, watchdog: None, stays: false, left_running }
+        Self {
+            node,
+            boot,
+            state,
+            proof,
+            watchdog: None,
+            stays: false,
+            left_running,
+            readmissions: 0,
+        }
     }
 
     /// Returns `true` if the node must be fenced when it is away, because any resource may run there.

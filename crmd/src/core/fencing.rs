@@ -79,12 +79,23 @@ impl Controller {
         } else if self.is_quarantined(node) {
             // The probes are ordered after the unfencing. They run without it.
             Some(Began::Done)
+        } else if self
+            .records
+            .proposed(node)
+            .is_some_and(|record| record.state == RecordState::Fenced)
+        {
+            // The next plan knows that the node was cut off.
+            Some(Began::Failed)
         } else {
             // A coordinator cannot read in the log whether the other side has fenced this node, or is doing so
             // now. It starts nothing, so the unfencing can wait for a DC, unless quorum is to be ignored.
             let starts = !self.view.quorate && self.config.options().ignores_quorum();
             let is_in_doubt =
                 self.duty() == Duty::Coordinator && (!starts || self.may_run_anything(node));
+            if is_in_doubt && member.has_joined() && !self.view.quorate && !starts {
+                // The stops of a side without quorum may wait for probes, which are ordered after the unfencing.
+                return Some(Began::Done);
+            }
             (!member.has_joined() || is_in_doubt).then_some(Began::Failed)
         }
     }
@@ -128,6 +139,7 @@ impl Controller {
         let stays = self.view.has_boot(node, boot);
         let record =
             NodeRecord { proof, stays, ..NodeRecord::new(node, boot, RecordState::Fenced) };
+        let record = self.with_readmissions(record);
         if self.duty() == Duty::Coordinator || self.records.get(node) == Some(&record) {
             // it can stand nowhere without a log, and one that has it will not tell it again
             self.fencing_confirmed(now, &record, out);

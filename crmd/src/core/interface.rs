@@ -70,6 +70,11 @@ pub enum Fault {
 pub enum Event {
     /// corosync.conf names these nodes (at start and when it is read again).
     Nodelist(BTreeMap<NodeId, NodeName>),
+    /// This node has just regained quorum. Until this time, the missing nodes may be a heartbeat behind.
+    Listen {
+        /// The end of that time.
+        until: Monotonic,
+    },
     /// Another view was installed.
     View(View),
     /// The configuration now committed: `<cib>` without `<status>`.

@@ -46,7 +46,9 @@ impl Controller {
                 status.nodes.iter().filter(|n| n.id == node_id).flat_map(|n| &n.running);
             let id = history.id().unwrap_or_default();
             if running.any(|one| one == id || base_id(one) == id) {
-                found.push(from_history(history));
+                let promoted =
+                    is_promoted(history).unwrap_or_else(|| self.lacks_promoted_instance(id));
+                found.push(from_history(history, promoted));
             }
         }
         found.sort_by(|one, other| one.resource.cmp(&other.resource));
@@ -57,6 +59,22 @@ impl Controller {
     pub fn may_run_resources(&self, now: Now, node: NodeId) -> bool {
         let Some(member) = self.view.members.get(&node) else { return false };
         !self.find_left_running(now, (node, member.boot), &mut None).is_empty()
+    }
+
+    /// Returns `true` for an instance of a promotable clone that no history shows as promoted. An instance whose
+    /// role is unknown may then be the promoted one.
+    fn lacks_promoted_instance(&self, id: &str) -> bool {
+        let says_promotable = |pair: &Element| {
+            pair.get("name") == Some("promotable") && pair.get("value").is_some_and(model::is_true)
+        };
+        let is_promotable =
+            |clone: &Element| clone.name() == "master" || clone.descendants().any(says_promotable);
+        let mut histories = self.status().descendants().filter(|one| {
+            one.name() == "lrm_resource"
+                && one.id().is_some_and(|other| base_id(other) == base_id(id))
+        });
+        self.clone_of(base_id(id)).is_some_and(is_promotable)
+            && !histories.any(|history| is_promoted(history) == Some(true))
     }
 
     fn read_status(&self, now: Now) -> Status {
@@ -136,9 +154,9 @@ impl Controller {
         }
     }
 
-    /// Returns `true` while a probe is under way on a node.
-    pub(super) fn is_probing_node(&self, node: NodeId) -> bool {
-        self.in_flight.keys().any(|key| key.node == node && key.is_probe())
+    /// Returns `true` while an operation other than a recurring monitor is under way on a node.
+    pub(super) fn has_operation_on(&self, node: NodeId) -> bool {
+        self.in_flight.keys().any(|key| key.node == node && key.runs_once())
     }
 
     /// Returns the resources that a node left promoted and that a plan has yet to probe there. Such a probe may not be
@@ -195,8 +213,8 @@ fn is_plainly_stopped(history: &Element) -> bool {
     )
 }
 
-/// Returns `true` unless the newest entry that shows a role shows another one than promoted.
-fn may_be_promoted(history: &Element) -> bool {
+/// Returns whether the newest entry that shows a role may mean promoted, or `None` if no entry shows a role.
+fn is_promoted(history: &Element) -> Option<bool> {
     use AgentAction::{Demote, Monitor, Promote, Start, Stop};
     use OcfCode::{DegradedPromoted, FailedPromoted, NotRunning, RunningPromoted};
     let role = |entry: &(AgentAction, Option<OcfCode>)| match entry {
@@ -205,15 +223,15 @@ fn may_be_promoted(history: &Element) -> bool {
         (Demote, _) => Some(true),
         _ => None,
     };
-    newest_first(history).iter().find_map(role).unwrap_or(false)
+    newest_first(history).iter().find_map(role)
 }
 
-fn from_history(history: &Element) -> LeftRunning {
+fn from_history(history: &Element, promoted: bool) -> LeftRunning {
     let text = |name: &str| history.get(name).unwrap_or_default().to_owned();
     let provider = history.get("provider").map(str::to_owned);
     LeftRunning {
         resource: history.id().unwrap_or_default().into(),
         agent: AgentSpec { class: text("class"), provider, kind: text("type") },
-        promoted: may_be_promoted(history),
+        promoted,
     }
 }

@@ -200,6 +200,7 @@ impl Controller {
 
     fn lose(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let node = member.id;
+        let was_never_active = self.was_never_active(member);
         self.members.remove(node);
         let operations: Vec<_> =
             self.in_flight.keys().filter(|key| key.node == node).cloned().collect();
@@ -217,7 +218,7 @@ impl Controller {
         } else {
             self.set_attribute(node, SHUTDOWN, None, out);
         }
-        let presence = if orderly { Presence::Down } else { Presence::Lost };
+        let presence = if orderly || was_never_active { Presence::Down } else { Presence::Lost };
         let name = member.name.clone();
         self.emit(StatusChange::Node { node, name, presence }, out);
         if orderly {
@@ -226,6 +227,19 @@ impl Controller {
         let what = if orderly { "left" } else { "is lost" };
         // a recovery waits for nothing; who left in order has nothing to recover
         self.want_plan(now, Urgency::Now, format!("{} {what}", member.name));
+    }
+
+    /// Returns `true` if a member's former boot was fenced and this one has never joined. The fence device may have hit
+    /// it, too. A node of a pair is excepted, because it may go on alone.
+    fn was_never_active(&self, member: &Member) -> bool {
+        let follows_fencing =
+            |record: &NodeRecord| record.state == RecordState::Fenced && record.boot != member.boot;
+        self.duty() == Duty::Dc
+            && self.nodelist.len() > 2
+            && !self.config.options().ignores_quorum()
+            && self.records.get(member.id).is_some_and(follows_fencing)
+            && self.records.proposed(member.id).is_none()
+            && !self.members.get(member.id).is_some_and(MemberState::has_joined)
     }
 
     fn clear_attributes(&mut self, node: NodeId, out: &mut Vec<Effect>) {

@@ -215,6 +215,14 @@ impl Controller {
             return;
         }
         let is_cancelled = record.status == ExecStatus::Cancelled;
+        if is_cancelled && !is_expected {
+            // a later plan may count on this monitor, which the status section still showed
+            return self.want_plan(
+                now,
+                Urgency::Soon,
+                format!("{what} was cancelled after its plan"),
+            );
+        }
         if is_expected || is_cancelled || self.planning.is_asking() {
             return;
         }

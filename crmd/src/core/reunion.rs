@@ -54,14 +54,9 @@ impl Controller {
                 let served = *served;
                 self.stop_second_copies(now, from, served, out);
             }
-            Reunion::Stopping { joins, addresses } => {
+            Reunion::Stopping { joins, .. } => {
                 joins.remove(&from);
-                if joins.is_empty() {
-                    if !addresses.is_empty() {
-                        out.push(Effect::Announce(std::mem::take(addresses)));
-                    }
-                    self.reunion = Reunion::None;
-                }
+                self.end_reunion(out);
             }
             Reunion::None | Reunion::Joining { .. } => {}
         }
@@ -85,10 +80,14 @@ impl Controller {
         for (side, resource) in copies_to_stop(&copies, &ties, served) {
             stops.entry([me, other][side]).or_default().push(resource.into());
         }
-        let addresses =
-            self.addresses_of(&stops.values().flatten().map(ResourceId::as_str).collect());
+        // A node that has served alone may have used any address, even one that it has stopped since.
+        let shared: BTreeSet<&str> = match served {
+            true => copies.keys().map(String::as_str).collect(),
+            false => stops.values().flatten().map(ResourceId::as_str).collect(),
+        };
+        let addresses = self.addresses_of(&shared);
         let mut joins = BTreeMap::new();
-        for (node, resources) in stops {
+        for (node, resources) in stops.clone() {
             let Some(member) = self.view.members.get(&node).cloned() else { continue };
             let command = ExecutorCommand::GiveWay { keeps_authority: true, only: Some(resources) };
             out.push(Effect::Executor { node, command });
@@ -99,8 +98,26 @@ impl Controller {
                 ExecutorCommand::Join { authority }
             });
         }
-        self.reunion =
-            if joins.is_empty() { Reunion::None } else { Reunion::Stopping { joins, addresses } };
+        self.reunion = Reunion::Stopping { joins, stops, addresses };
+        self.end_reunion(out);
+    }
+
+    /// Ends the reunion if no node stops anything any more.
+    fn end_reunion(&mut self, out: &mut Vec<Effect>) {
+        let Reunion::Stopping { joins, addresses, .. } = &mut self.reunion else { return };
+        if joins.is_empty() {
+            if !addresses.is_empty() {
+                out.push(Effect::Announce(std::mem::take(addresses)));
+            }
+            self.reunion = Reunion::None;
+        }
+    }
+
+    /// Returns the copies that executors are still stopping, with their nodes.
+    pub(super) fn second_copies(&self) -> Vec<(NodeId, &str)> {
+        let Reunion::Stopping { joins, stops, .. } = &self.reunion else { return Vec::new() };
+        let stopping = stops.iter().filter(|(node, _)| joins.contains_key(node));
+        stopping.flat_map(|(node, ids)| ids.iter().map(|id| (*node, id.as_str()))).collect()
     }
 
     /// Returns `true` for an instance of a clone, unless both are promoted and only one may be.

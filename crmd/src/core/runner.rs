@@ -246,6 +246,12 @@ impl Runner {
         }
     }
 
+    /// Lets an action begin without waiting for its inputs.
+    pub fn release(&mut self, id: ActionId) {
+        self.ready
+            .extend(self.graph.synapses.iter().position(|synapse| synapse.actions.contains(&id)));
+    }
+
     /// Tells where the transition stands, given that `fire_all` was called since the last change.
     pub fn progress(&self) -> Progress {
         if self.in_flight > 0 {

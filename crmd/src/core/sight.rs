@@ -10,7 +10,7 @@ use super::entry::RecordState;
 use super::history::find_mut;
 use super::interface::Duty;
 use super::state::{QuarantineStage, SHUTDOWN};
-use super::status::{self, Presence, StatusChange};
+use super::status::{self, Presence, StatusChange, is_last_failure};
 use super::unresponsive::Treatment;
 
 impl Controller {
@@ -48,6 +48,15 @@ impl Controller {
                 status::apply(section, &StatusChange::Attribute { node, set, name, value });
             }
         }
+        // The wish of a lost node can arrive before the node is a member again. It would pass for safely stopped.
+        let absent = self.attributes.nodes().filter(|node| !self.view.members.contains_key(node));
+        for node in absent.filter(|node| self.attributes.get(*node, SHUTDOWN).is_some()) {
+            let (set, name, value) = (None, SHUTDOWN.to_owned(), None);
+            status::apply(
+                Arc::make_mut(&mut section),
+                &StatusChange::Attribute { node, set, name, value },
+            );
+        }
         let is_out = |node: &NodeId| self.is_cut_off(*node) || self.is_quarantined(*node);
         for node in self.view.members.keys().copied().filter(is_out) {
             let section = Arc::make_mut(&mut section);
@@ -74,8 +83,22 @@ impl Controller {
                 status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
             }
         }
-        for (node, resource) in self.found_stopping() {
-            if self.clone_of(resource).is_none() && self.is_active_elsewhere(node, resource) {
+        // A pending start has replaced the stop in the history, so an older failure would count as the last result,
+        // and each new plan would restart the resource.
+        for key in self.in_flight.keys().filter(|key| key.is(&AgentAction::Start)) {
+            let resource = key.resource.as_str();
+            let has_failure = history(&section, key.node, resource)
+                .is_some_and(|all| all.children().any(is_last_failure));
+            if has_failure
+                && let Some(history) = history_mut(Arc::make_mut(&mut section), key.node, resource)
+            {
+                history.retain_children(|entry| !is_last_failure(entry));
+            }
+        }
+        let stopping =
+            self.found_stopping().filter(|(_, resource)| self.clone_of(resource).is_none());
+        for (node, resource) in stopping.chain(self.second_copies()) {
+            if self.is_active_elsewhere(node, resource) {
                 let uuid = &self.identity.uuid;
                 show_stopped(Arc::make_mut(&mut section), node, resource, uuid);
             }
@@ -151,6 +174,17 @@ fn history<'a>(section: &'a Element, node: NodeId, resource: &str) -> Option<&'a
     status::history_of(state, resource)
 }
 
+fn history_mut<'a>(
+    section: &'a mut Element,
+    node: NodeId,
+    resource: &str,
+) -> Option<&'a mut Element> {
+    let id = node.to_string();
+    let all =
+        find_mut(section, |state| state.id() == Some(&id))?.at_mut(&["lrm", "lrm_resources"])?;
+    find_mut(all, |one| one.id() == Some(resource))
+}
+
 fn call_id(entry: &Element) -> i64 {
     entry.get("call-id").and_then(|number| number.parse().ok()).unwrap_or(-1)
 }
@@ -180,10 +214,7 @@ fn show_stopped(section: &mut Element, node: NodeId, resource: &str, uuid: &str)
     let key = format!("0:0:0:{uuid}");
     stop.set("transition-magic", format!("0:0;{key}"));
     stop.set("transition-key", key);
-    let id = node.to_string();
-    let all = find_mut(section, |state| state.id() == Some(&id))
-        .and_then(|state| state.at_mut(&["lrm", "lrm_resources"]));
-    if let Some(history) = all.and_then(|all| find_mut(all, |one| one.id() == Some(resource))) {
+    if let Some(history) = history_mut(section, node, resource) {
         history.retain_children(|_| false);
         history.push(stop);
     }

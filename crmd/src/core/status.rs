@@ -290,7 +290,7 @@ pub(super) fn same_history(one: Option<&Element>, other: Option<&Element>) -> bo
         })
 }
 
-fn is_last_failure(entry: &Element) -> bool {
+pub(super) fn is_last_failure(entry: &Element) -> bool {
     entry.id().is_some_and(|id| id.ends_with("_last_failure_0"))
 }
 

@@ -52,12 +52,10 @@ impl Controller {
     pub fn has_started_nothing(&self, node: NodeId) -> bool {
         let Some(record) = self.records.get(node) else { return false };
         let has_rebooted = !self.view.has_boot(node, record.boot);
-        // A partition that ignores quorum starts resources without a record. Even so, a boot that follows a fencing and
-        // has never joined counts as empty: a lasting fault would have each boot fenced.
-        let is_empty = match self.config.options().ignores_quorum() {
-            true => has_rebooted && record.state == RecordState::Fenced,
-            false => has_rebooted || record.state == RecordState::Clean,
-        };
+        let has_stopped_all = record.state == RecordState::Clean && record.left_running.is_empty();
+        // A partition that ignores quorum starts resources without a record. Even so, a boot that has never joined a DC
+        // counts as empty: a lasting fault would have each boot fenced.
+        let is_empty = has_rebooted || (has_stopped_all && !self.config.options().ignores_quorum());
         is_empty && self.records.proposed(node).is_none()
     }
 

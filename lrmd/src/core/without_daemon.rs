@@ -147,7 +147,10 @@ impl Executor {
             let runs = lane.active.is_some() || !lane.queue.is_empty();
             let is_meant = only.is_none_or(|only| only.contains(resource));
             if is_meant && (lane.activity != Activity::Inactive || runs) {
-                active.push((lane.activated, resource.clone()));
+                // a resource whose start is under way is the youngest
+                let order =
+                    if lane.activity == Activity::Inactive { u64::MAX } else { lane.activated };
+                active.push((order, resource.clone()));
             }
         }
         active.sort_by(|a, b| b.cmp(a));

@@ -13,10 +13,12 @@ use super::node_core::{NodeCore, Work};
 impl NodeCore {
     /// Tells whether this node was the DC when it was late, and no quorum has said yet that it still is.
     pub(super) fn is_in_doubt(&self) -> bool {
+        self.duty() == Duty::Dc && self.leads_as_before() && !self.consensus.leadership().acting
+    }
+
+    fn leads_as_before(&self) -> bool {
         let leadership = self.consensus.leadership();
-        let log = (leadership.generation, leadership.term);
-        let leads_as_before = leadership.is_leader && self.mandate.is_of(log);
-        self.duty() == Duty::Dc && leads_as_before && !leadership.acting
+        leadership.is_leader && self.mandate.is_of((leadership.generation, leadership.term))
     }
 
     pub(super) fn tell_controller(&mut self, now: Now, event: Event) {
@@ -28,7 +30,9 @@ impl NodeCore {
         }
         let missed = self.postponed.take_events();
         let mut effects = Vec::new();
-        if !missed.is_empty() && matches!(event, Event::StepDown | Event::TakeOver { .. }) {
+        let is_deposed =
+            !self.leads_as_before() || matches!(event, Event::StepDown | Event::TakeOver { .. });
+        if !missed.is_empty() && is_deposed {
             self.controller.handle(now, Event::StepDown, &mut effects);
         }
         for event in missed.into_iter().chain([event]) {

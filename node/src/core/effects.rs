@@ -224,6 +224,7 @@ impl NodeCore {
         let records = self.store.records().clone();
         self.tell_controller(now, controller::Event::NodeRecords(records));
         self.tell_promises(now);
+        self.tell_readmissions(now);
     }
 
     fn request_done(&mut self, now: Now, id: RequestId, out: &mut Vec<Output>) {

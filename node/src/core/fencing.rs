@@ -126,6 +126,14 @@ impl NodeCore {
         self.tell_fencer(now, Event::Promises(promises));
     }
 
+    /// Tells the fencer which nodes got resources again after they were confirmed off.
+    pub(super) fn tell_readmissions(&mut self, now: Now) {
+        let readmitted = self.store.records().values().filter(|record| record.readmissions > 0);
+        let counts =
+            readmitted.map(|record| ((record.node, record.boot), record.readmissions)).collect();
+        self.tell_fencer(now, Event::Readmissions(counts));
+    }
+
     /// Passes on what another member's fencer says.
     pub(super) fn take_fencer_message(&mut self, now: Now, from: NodeId, message: Message) {
         self.tell_active_devices(now);
@@ -274,6 +282,7 @@ impl NodeCore {
         let failure = match &record.state {
             State::Failed(reason) => Some(reason.clone()),
             State::Done if record.refuted => Some(record.why_refuted()),
+            State::Done if record.lifted => Some("its confirmation is outdated".to_owned()),
             State::Done | State::Pending | State::Held(_) => None,
         };
         if let Some(reason) = failure {
@@ -286,7 +295,11 @@ impl NodeCore {
         let event = match &record.state {
             State::Done if ends_boot => {
                 let is_partner = self.is_survivor() && boot == self.controller.boot_to_fence(node);
-                if is_partner && !self.view.members.contains_key(&node) {
+                // A partner that has cut this node off has gone on alone, and may have newer changes.
+                let me = self.target(&self.name_of(self.settings.me));
+                let has_lost =
+                    record.request.by_cluster && self.fencer.storage_fencing(&me).is_some();
+                if is_partner && !has_lost && !self.view.members.contains_key(&node) {
                     // who is confirmed off by an operator may not have been condemned before
                     self.tell_consensus(now, raft::Event::Condemned { node, condemned: true });
                     self.going_alone.other_was_fenced();

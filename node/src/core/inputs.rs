@@ -32,9 +32,15 @@ impl NodeCore {
             }
         }
         let is_partial = (2..self.settings.nodelist.len()).contains(&view.members.len());
-        if view.quorate && !self.view.quorate && is_partial {
-            // This node was itself apart from the majority. The missing nodes may be a heartbeat behind.
-            self.listening.begin(now.monotonic, self.settings.token_ms);
+        let former = &self.view.members;
+        let staying = former.keys().filter(|node| view.members.contains_key(node)).count();
+        let was_apart =
+            !self.view.quorate || (2 * staying <= former.len() && staying < view.members.len());
+        if view.quorate && was_apart && is_partial {
+            // This node was itself apart from the majority, or has quorum only with newcomers. The missing nodes may be
+            // a heartbeat behind.
+            self.listening.extend(now.monotonic, self.settings.token_ms);
+            self.tell_controller(now, controller::Event::Listen { until: self.listening.until() });
         }
         self.tell_consensus(now, raft::Event::View(view.clone()));
         self.tell_attributes(now, attributes::Event::View(view.clone()));
@@ -140,7 +146,7 @@ impl NodeCore {
         message: PeerMessage,
         out: &mut Vec<Output>,
     ) {
-        self.pings.message_arrived();
+        self.pings.message_arrived(from);
         match message {
             PeerMessage::Raft(bytes) => self.tell_consensus(now, raft::Event::Step { from, bytes }),
             PeerMessage::Command(command) => self.take_command(from, command, out),

@@ -86,6 +86,8 @@ pub struct Settings {
     pub found: Option<Version>,
     /// What was decided without quorum, as [`Output::KeepDecisions`] had it kept.
     pub decisions: String,
+    /// The last [`Output::KeepAttributes`] of an earlier incarnation, or nothing.
+    pub attributes: String,
     /// Whether an unlicensed survivor of a pair may go on alone under stonith-enabled=false.
     /// Always true but in simulations.
     pub may_go_alone: bool,
@@ -170,6 +172,8 @@ pub enum Output {
     KeepBeforeSplit(Arc<Element>),
     /// Keep this for the next incarnation, in place of what was kept before; nothing where it is empty.
     KeepDecisions(String),
+    /// Keep this node's transient attributes for the next incarnation, unless this one leaves.
+    KeepAttributes(String),
     /// The log was born: the mark of `pcs cluster setup` has served.
     Born,
     /// Tell this node's executor.

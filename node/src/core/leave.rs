@@ -153,10 +153,11 @@ impl NodeCore {
     ) {
         if self.leaving.is_released(node) {
             self.release(now, node, out);
-        } else if self.leaving.ask(node, all) {
-            self.tell_controller(now, controller::Event::LeaveAsked { node });
-        } else if self.leaving.was_put_off(node) {
+        } else if !self.leaving.ask(node, all) && self.leaving.was_put_off(node) {
             self.may_leave(now, node, out);
+        } else {
+            // Each time, because a side that took the node for lost may have deleted its attribute `shutdown`.
+            self.tell_controller(now, controller::Event::LeaveAsked { node });
         }
         self.answer(asker, Outcome::done(), out);
     }

@@ -14,6 +14,7 @@
 use crmd::core::interface::{Duty, Fault};
 use crmd::core::{self as controller, Now};
 use model::{ExitCode, Monotonic, NodeId, Safeguard};
+use stonithd::core::Guard;
 
 use super::interface::Output;
 use super::message::{Outcome, PING_ID, PeerMessage};
@@ -74,7 +75,8 @@ impl NodeCore {
                 self.give_up_requests(now, node, out);
             }
         }
-        let must_judge_itself = self.is_pair() || self.fencer.is_guarded();
+        let must_judge_itself =
+            (self.is_pair() || self.fencer.is_guarded()) && self.is_replaceable();
         let is_cut_off = must_judge_itself
             && (self.pings.late_peers().next().is_some() || self.has_lost_connection());
         if is_cut_off || self.withdrawal == Withdrawal::Withdrawn {
@@ -103,6 +105,18 @@ impl NodeCore {
             let outcome = Outcome::refused(ExitCode::Indeterminate, text.clone());
             out.push(Output::Reply { id, outcome });
         }
+    }
+
+    /// Returns `false` if the other nodes could not continue without this one: it is the only voter, or it has the tie
+    /// breaker of a pair with watchdogs alone, whose other node would reset itself.
+    fn is_replaceable(&self) -> bool {
+        let me = self.settings.me;
+        let has_only_watchdog =
+            |guard: &Guard| guard.node == me && guard.ends_after_ms != Guard::NEVER;
+        let breaks_tie = self.is_pair()
+            && self.settings.nodelist.keys().next() == Some(&me)
+            && self.fencer.guards().iter().any(has_only_watchdog);
+        !self.consensus.is_sole_voter() && !breaks_tie
     }
 
     fn is_pair(&self) -> bool {

@@ -24,8 +24,8 @@ use super::journal::Journal;
 use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::state::{
-    Admitted, GoingAlone, Leaving, Listening, Mandate, OwnExecutor, Pings, Policy, Postponed,
-    Questions, Requests, StoppedLog, ToldFencings, Unwritten, Withdrawal,
+    Admitted, GoingAlone, KeptAttributes, Leaving, Listening, Mandate, OwnExecutor, Pings, Policy,
+    Postponed, Questions, Requests, StoppedLog, ToldFencings, Unwritten, Withdrawal,
 };
 use super::store::Store;
 use super::work::Jobs;
@@ -43,6 +43,7 @@ pub struct NodeCore {
     pub(super) jobs: Jobs,
     pub(super) controller: Controller,
     pub(super) attributes: Attributes,
+    kept_attributes: KeptAttributes,
     pub(super) fencer: Fencer,
     pub(super) told_fencings: ToldFencings,
     pub(super) journal: Journal,
@@ -122,6 +123,7 @@ impl NodeCore {
             jobs: Jobs::default(),
             controller: Controller::new(identity),
             attributes: Attributes::new(settings.me, settings.incarnation.0),
+            kept_attributes: KeptAttributes::default(),
             fencer: Fencer::new(settings.me, settings.incarnation, settings.salt)
                 .with_token(settings.token_ms),
             told_fencings: ToldFencings::default(),
@@ -154,6 +156,11 @@ impl NodeCore {
         core.tell_controller(now, crmd::core::Event::Nodelist(nodelist));
         let config = Arc::clone(core.store.committed());
         core.tell_controller(now, crmd::core::Event::Config(Arc::clone(&config)));
+        let kept = KeptAttributes::read(
+            &std::mem::take(&mut core.settings.attributes),
+            core.settings.boot,
+        );
+        core.tell_attributes(now, attributes::Event::Received(kept));
         core.work_off(now, out);
         core.is_opening = false;
         if !Arc::ptr_eq(&config, core.store.committed()) {
@@ -244,6 +251,14 @@ impl NodeCore {
                 self.check_leader(now, out);
                 self.check_liveness(now, out);
                 self.write_decisions(now, out);
+                if !self.is_leaving() {
+                    let copy = self.kept_attributes.update(
+                        now.monotonic,
+                        &self.attributes,
+                        self.settings.me,
+                    );
+                    out.extend(copy.map(Output::KeepAttributes));
+                }
             }
         }
         self.work_off(now, out);

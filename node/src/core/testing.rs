@@ -61,6 +61,7 @@ pub(super) struct Host {
     pub(super) stalled: bool,
     /// What it keeps of what was decided without quorum.
     decisions: String,
+    attributes: String,
     /// Nothing can be written any more.
     pub(super) disk_is_full: bool,
     /// How many documents it has saved.
@@ -155,6 +156,7 @@ impl Cluster {
             warnings: Vec::new(),
             stalled: false,
             decisions: String::new(),
+            attributes: String::new(),
             disk_is_full: false,
             documents: 0,
         };
@@ -234,6 +236,7 @@ impl Cluster {
             seed: None,
             found: host.found,
             decisions: host.decisions.clone(),
+            attributes: host.attributes.clone(),
             may_go_alone,
             at_once_bytes: crate::core::work::AT_ONCE_BYTES,
         };
@@ -548,7 +551,9 @@ impl Cluster {
                 Output::Leave { in_order } => {
                     self.host(id).left = true;
                     self.host(id).left_in_order = in_order;
+                    self.host(id).attributes.clear();
                 }
+                Output::KeepAttributes(text) => self.host(id).attributes = text,
                 Output::KeepDecisions(text) => self.host(id).decisions = text,
                 Output::SaveDocument(_) => self.host(id).documents += 1,
                 Output::StopFenceAgent { .. }

@@ -14,6 +14,9 @@ use super::node_core::NodeCore;
 /// Several reports fit into the shortest time of a watchdog.
 const PAUSE: Duration = Duration::from_millis(250);
 
+/// The pause after a report was withheld. The watchdog may have little time left after a standstill.
+const RETRY_PAUSE: Duration = Duration::from_millis(30);
+
 /// After a longer standstill the others may have given this node up, and it hears of that only now.
 const STANDSTILL: Duration = Duration::from_secs(1);
 
@@ -31,12 +34,15 @@ pub struct Voucher {
     told: Option<Duration>,
     /// The end of the last standstill.
     woke: Duration,
+    /// The last report was withheld.
+    is_withheld: bool,
 }
 
 impl Voucher {
     /// Returns `true` if it is time for [`Self::report`].
     pub fn is_due(&self, now: Duration) -> bool {
-        self.told.is_none_or(|told| now.saturating_sub(told) >= PAUSE)
+        let pause = if self.is_withheld { RETRY_PAUSE } else { PAUSE };
+        self.told.is_none_or(|told| now.saturating_sub(told) >= pause)
     }
 
     /// Returns the state of this node, or `None` if its view may be outdated. With `two_node`, each half
@@ -54,8 +60,9 @@ impl Voucher {
         self.told = Some(now);
         let (view, me) = (core.view(), core.settings().me);
         let may_be_split = two_node && !core.is_rightly_alone();
-        is_current(view.number, heard?, now.saturating_sub(self.woke))
-            .then(|| state(view, me, may_be_split, &core.fencer().records()))
+        let awake = now.saturating_sub(self.woke);
+        self.is_withheld = !heard.is_some_and(|heard| is_current(view.number, heard, awake));
+        (!self.is_withheld).then(|| state(view, me, may_be_split, &core.fencer().records()))
     }
 }
 

@@ -101,6 +101,8 @@ pub(crate) enum Paper {
     BeforeSplit(Arc<Element>),
     /// What was decided without quorum; empty = nothing any more.
     Decisions(String),
+    /// This node's transient attributes; empty when it leaves.
+    Attributes(String),
     /// The number of the view, so that a later incarnation counts on.
     View(u64),
     /// An event of the journal, as a line.
@@ -151,6 +153,7 @@ pub(crate) struct Papers {
 pub(crate) fn paper_thread(
     cib_dir: PathBuf,
     view_file: PathBuf,
+    attributes_file: PathBuf,
     events: EventFiles,
     inputs: Inputs,
 ) -> std::io::Result<Papers> {
@@ -159,6 +162,7 @@ pub(crate) fn paper_thread(
     let mut writer = Writer {
         cib_dir,
         view_file,
+        attributes_file,
         events,
         events_fail: false,
         inputs,
@@ -183,6 +187,7 @@ pub(crate) fn paper_thread(
 struct Writer {
     cib_dir: PathBuf,
     view_file: PathBuf,
+    attributes_file: PathBuf,
     events: EventFiles,
     /// Said once, until it is over.
     events_fail: bool,
@@ -238,6 +243,13 @@ impl Writer {
                 let view = files::replace(&self.view_file, text.as_bytes(), BESIDE);
                 if let Err(error) = view {
                     tracing::warn!(%error, "the view's number was not kept");
+                }
+            }
+            Paper::Attributes(text) => {
+                if let Err(error) =
+                    files::replace(&self.attributes_file, text.as_bytes(), Keeping::RUNTIME)
+                {
+                    tracing::warn!(%error, "cannot keep this node's attributes for a restart of the node daemon");
                 }
             }
             Paper::Decisions(text) => {
@@ -421,7 +433,8 @@ mod tests {
         let path = |name: &str| directory.path().join(name);
         let inputs = Inputs::new(path("pengine"));
         let events = EventFiles::new(path("events"));
-        let papers = paper_thread(path(""), path("view"), events, inputs).unwrap();
+        let papers =
+            paper_thread(path(""), path("view"), path("attributes"), events, inputs).unwrap();
         let text = |epoch: u32| format!("<cib epoch=\"{epoch}\"/>\n");
         let document = |epoch: u32| Arc::new(cib::parse(&text(epoch)).unwrap());
         for epoch in 0..5 {

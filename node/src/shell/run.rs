@@ -233,6 +233,7 @@ impl Daemon {
                 self.showing.publish(self.core.document_parts());
             }
         };
+        self.write(Paper::Attributes(String::new()));
         // the others must hear that they may go, too, before this one is gone
         self.peers.finish().await;
         self.heartbeats.leave().await;
@@ -516,6 +517,7 @@ impl Daemon {
                     self.write(Paper::Document(document));
                 }
                 Output::KeepBeforeSplit(document) => self.write(Paper::BeforeSplit(document)),
+                Output::KeepAttributes(text) => self.write(Paper::Attributes(text)),
                 Output::KeepDecisions(text) => self.write(Paper::Decisions(text)),
                 Output::Archive { document, why } => self.write(Paper::Archive { document, why }),
                 Output::Born => {

@@ -199,6 +199,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let listeners = listen(&me, &addresses, &unresolved)?;
     let own_addresses = listeners.iter().filter_map(|one| one.local_addr().ok()).collect();
     let view_file = paths.cib_dir().join("view");
+    let attributes_file = paths.run_dir().join("attributes.json");
     let identity = membership::core::Identity {
         node: me.id,
         boot,
@@ -256,6 +257,11 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         found: found.offer.as_ref().map(found::Offer::version),
         // none is the rule
         decisions: fs::read_to_string(paths.cib_dir().join(DECISIONS)).unwrap_or_default(),
+        // a new cluster starts without the attributes of a former one
+        attributes: fs::read_to_string(&attributes_file)
+            .ok()
+            .filter(|_| !birth.is_marked)
+            .unwrap_or_default(),
         may_go_alone: true,
         at_once_bytes: crate::core::work::AT_ONCE_BYTES,
     };
@@ -272,7 +278,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let log = log_thread(store, log_done_sender).map_err(|e| cannot("the log's thread", &e))?;
     let inputs = Inputs::new(paths.pengine_dir());
     let events = EventFiles::new(paths.events_dir());
-    let papers = paper_thread(paths.cib_dir(), view_file, events, inputs)
+    let papers = paper_thread(paths.cib_dir(), view_file, attributes_file, events, inputs)
         .map_err(|e| cannot("the configurations' thread", &e))?;
     let (executor_sender, executor_inputs) = mpsc::channel(INBOX_MAX);
     let (may_link, linked) = oneshot::channel();

@@ -84,6 +84,11 @@ impl Cluster {
         self.nodes.len()
     }
 
+    /// Returns `true` if more than half of the configured nodes are members.
+    pub(super) fn has_majority(&self) -> bool {
+        2 * self.view.members.len() > self.nodes.len()
+    }
+
     /// Returns `true` for this node and for the members of the view.
     pub(super) fn is_present(&self, node: NodeId) -> bool {
         node == self.me || self.view.members.contains_key(&node)

@@ -18,6 +18,7 @@ use super::history::{History, Record, State};
 use super::interface::{Effect, Event, Message, Now};
 use super::jobs::Jobs;
 use super::outbox::Outbox;
+use super::recent_returns::RecentReturns;
 use super::request::{FencingId, Request, Target};
 use super::self_fencing::{self, Guard, SelfFencing};
 
@@ -34,6 +35,7 @@ pub struct Fencer {
     jobs: Jobs,
     handovers: Handovers,
     clients: Clients,
+    recent_returns: RecentReturns,
     /// The number of the last record of this node. Each incarnation of the node daemon starts higher.
     last_number: u64,
     /// The nodes that were being fenced at the last [`Effect::TargetsChanged`].
@@ -57,6 +59,7 @@ impl Fencer {
             jobs: Jobs::new(incarnation, seed),
             handovers: Handovers::default(),
             clients: Clients::default(),
+            recent_returns: RecentReturns::default(),
             last_number: incarnation.0 << 20,
             reported_targets: BTreeSet::new(),
         }
@@ -87,6 +90,7 @@ impl Fencer {
                 }
             }
             Event::Promises(promises) => self.context.self_fencing.take_promises(promises),
+            Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
             Event::Wanted(nodes) => self.keep_wanted(&nodes, out),
             Event::Confirm { target, client } => self.confirm(target, client, false, out),
             Event::ConfirmStopped { target, client } => self.confirm(target, client, true, out),
@@ -111,6 +115,7 @@ impl Fencer {
             Event::Token(token_ms) => self.context.cluster.set_token(token_ms),
             Event::Tick => {}
         }
+        self.judge_recent_returns(out);
         self.advance(out);
         let targets: BTreeSet<NodeId> = self.targets().filter_map(|target| target.node).collect();
         if targets != self.reported_targets {
@@ -204,7 +209,15 @@ impl Fencer {
     /// Returns the fencing that has cut this boot of a node off from its storage or network, unless that was undone.
     pub fn storage_fencing(&self, target: &Target) -> Option<&Record> {
         let Context { history, catalog, .. } = &self.context;
-        history.proof_of(target).filter(|record| cuts_storage(catalog, record))
+        let is_meant = |record: &&Record| {
+            (record.request.target.node, record.request.target.boot) == (target.node, target.boot)
+        };
+        let returned = history.returned().filter(is_meant);
+        history
+            .proof_of(target)
+            .into_iter()
+            .chain(returned)
+            .find(|record| cuts_storage(catalog, record))
     }
 
     fn me(&self) -> NodeId {
@@ -235,6 +248,14 @@ impl Fencer {
                 request.by_cluster && (former.quorate || !request.action.ends_boot())
             };
             self.cancel_where(|fencing| needs_quorum(fencing.request()), Cancellation::NoQuorum);
+        }
+        let has_lost_member =
+            former.members.keys().any(|node| !self.context.cluster.is_present(*node));
+        if has_lost_member && !self.context.cluster.has_majority() {
+            // Each node of a pair has quorum alone, and the other one may be fencing this one.
+            let is_unfencing =
+                |request: &Request| request.by_cluster && !request.action.ends_boot();
+            self.cancel_where(|fencing| is_unfencing(fencing.request()), Cancellation::NoQuorum);
         }
         self.fail_orphaned_records(out);
         self.release_held(|context, request| !context.cluster.is_member(&request.target), out);

@@ -10,6 +10,12 @@ use super::request::{FencingId, Request, Target};
 /// Fencings that are remembered after their end.
 const RECORDS_MAX: usize = 500;
 
+/// How often each boot got resources again after it was confirmed off, as the log has it.
+///
+/// A node that was away may not know that a proof was lifted, and can pass it on to a restarted node daemon. The count
+/// shows that such a proof is outdated.
+pub type Readmissions = BTreeMap<(NodeId, BootId), u32>;
+
 /// How a fencing stands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "state", content = "why", rename_all = "kebab-case")]
@@ -54,6 +60,9 @@ pub struct Record {
     /// The target had stopped all its resources, so its return in the same boot is harmless.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_stopped: bool,
+    /// The number of [`Readmissions`] of the target when this began.
+    #[serde(default, skip_serializing_if = "model::is_default")]
+    pub readmissions: u32,
     /// Set if this record switches the devices of an earlier reboot on again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub completes: Option<FencingId>,
@@ -120,6 +129,9 @@ pub(super) struct History {
     open: BTreeSet<FencingId>,
     /// The records that have ended with a power supply off. Each event reads them, too.
     interrupted: BTreeSet<FencingId>,
+    readmissions: Readmissions,
+    /// The proofs that were lifted only because their targets have returned. These are still without their storage.
+    returned: BTreeSet<FencingId>,
 }
 
 #[derive(Clone, Debug)]
@@ -146,6 +158,31 @@ impl History {
     /// Returns the records that have left a power supply off which nobody has tried to switch on since.
     pub(super) fn unrestored(&self) -> impl Iterator<Item = &Record> {
         self.interrupted.iter().filter_map(|id| self.get(*id))
+    }
+
+    /// Returns how often a target got resources again after it was confirmed off.
+    pub(super) fn readmissions(&self, target: &Target) -> u32 {
+        target
+            .node
+            .zip(target.boot)
+            .and_then(|key| self.readmissions.get(&key))
+            .copied()
+            .unwrap_or(0)
+    }
+
+    /// Takes the counts from the log, and lifts the proofs that are older.
+    pub(super) fn set_readmissions(&mut self, readmissions: Readmissions) {
+        if self.readmissions != readmissions {
+            self.readmissions = readmissions;
+            let outdated = self.all().filter(|record| self.is_outdated(record));
+            let ids: BTreeSet<FencingId> = outdated.map(|record| record.id).collect();
+            self.lift(|record| ids.contains(&record.id));
+        }
+    }
+
+    /// Returns `true` for a proof whose target has got resources again since.
+    pub(super) fn is_outdated(&self, record: &Record) -> bool {
+        record.proves_off() && record.readmissions < self.readmissions(&record.request.target)
     }
 
     /// Returns a record that confirms that this boot of a node is off.
@@ -196,17 +233,11 @@ impl History {
         ends
     }
 
-    /// A node runs in this boot: what proved that it was off proves nothing. Returns the alarm of one such record.
-    pub(super) fn refute(&mut self, node: NodeId, boot: BootId) -> Option<String> {
-        let mut refuted = None;
-        for Known { record, .. } in self.records.values_mut() {
-            let target = &record.request.target;
-            if record.proves_off() && (target.node, target.boot) == (Some(node), Some(boot)) {
-                record.refuted = true;
-                refuted = record.alarm().or(refuted);
-            }
-        }
-        refuted
+    /// Marks a proof as wrong, and returns it.
+    pub(super) fn refute(&mut self, id: FencingId) -> Option<&Record> {
+        let record = &mut self.records.get_mut(&id)?.record;
+        record.refuted = true;
+        Some(record)
     }
 
     /// Marks the selected proofs as lifted, and returns them.
@@ -219,6 +250,24 @@ impl History {
                 record.clone()
             })
             .collect()
+    }
+
+    /// Lifts the selected proofs because their targets have returned.
+    pub(super) fn lift_for_return(&mut self, is_selected: impl Fn(&Record) -> bool) {
+        let lifted = self.lift(is_selected);
+        self.returned.extend(lifted.iter().map(|record| record.id));
+    }
+
+    /// Returns the fencings whose targets have returned, and were neither unfenced nor readmitted since.
+    pub(super) fn returned(&self) -> impl Iterator<Item = &Record> {
+        let records = self.returned.iter().filter_map(|id| self.get(*id));
+        records.filter(|record| record.readmissions >= self.readmissions(&record.request.target))
+    }
+
+    /// Notes that a node is being unfenced.
+    pub(super) fn forget_return(&mut self, name: &str) {
+        let others = self.returned().filter(|record| !record.request.target.is_named(name));
+        self.returned = others.map(|record| record.id).collect();
     }
 
     /// Forgets those that ended, of one target or of all.

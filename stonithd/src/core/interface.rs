@@ -8,7 +8,7 @@ use model::{Monotonic, NodeId, NodeName, View, WallTime};
 use serde::{Deserialize, Serialize};
 
 use super::device::AgentTraits;
-use super::history::Record;
+use super::history::{Readmissions, Record};
 use super::offers::Offers;
 use super::request::{Action, ClientId, FencingId, Request, Target};
 use super::self_fencing::Guard;
@@ -28,6 +28,8 @@ pub enum Event {
     Guarded(Guard),
     /// What the log has of all hosts that end without the others.
     Promises(Vec<Guard>),
+    /// The counts that the log has now.
+    Readmissions(Readmissions),
     /// The plan of the cluster has these nodes fenced, and no others.
     Wanted(BTreeSet<NodeId>),
     /// An operator says that a node is off.

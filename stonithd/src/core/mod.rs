@@ -35,6 +35,7 @@ mod jobs;
 mod limit;
 mod offers;
 mod outbox;
+mod recent_returns;
 mod request;
 mod self_fencing;
 #[cfg(test)]
@@ -46,7 +47,7 @@ mod trusted_watchdogs;
 
 pub use faults::faults;
 pub use fencer::Fencer;
-pub use history::{Record, State};
+pub use history::{Readmissions, Record, State};
 pub use interface::{AgentCall, CallOrigin, Effect, Event, Message, Now};
 pub use request::{Action, ClientId, FencingId, Request, Target};
 pub use self_fencing::Guard;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::NodeId;
+use model::{NodeId, ResourceId};
 
 /// The phase in which the DC is with a node that has come back without having been fenced.
 #[derive(Clone, Debug, Default)]
@@ -16,7 +16,9 @@ pub(in crate::core) enum Reunion {
     Stopping {
         /// For each node that still stops, the sequence number of the join that it answers afterwards.
         joins: BTreeMap<NodeId, u64>,
-        /// The IP addresses of the resources that ran twice.
+        /// The copies that each node stops.
+        stops: BTreeMap<NodeId, Vec<ResourceId>>,
+        /// The IP addresses that both nodes may have used.
         addresses: Vec<String>,
     },
 }

@@ -124,8 +124,10 @@ fn no_instance_is_promoted_while_one_was_left_promoted() {
         r#"<clone id="all"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>
         </meta_attributes>{WEB}</clone>"#
     );
-    for (action, promotes) in [("promote", false), ("start", true)] {
-        let mut world = after_maintenance(&clone, true, record("web", action, 0, 0, 1));
+    // a probe that fails shows no role
+    for (action, rc, promotes) in [("promote", 0, false), ("start", 0, true), ("monitor", 1, false)]
+    {
+        let mut world = after_maintenance(&clone, true, record("web", action, 0, rc, 1));
         let (name, value) = ("master-web".to_owned(), Some("100".to_owned()));
         let score = crate::core::attributes::Changed { node: NodeId(1), set: None, name, value };
         world.tell(Event::Attribute(score));
@@ -171,4 +173,86 @@ fn a_promotion_waits_for_a_delayed_probe_of_an_instance_that_was_left_promoted()
     world.see(&[1, 2, 3], true);
     world.pass(10);
     assert_eq!(world.sent(), ["stop web on ser2"]);
+}
+
+#[test]
+fn a_lost_node_is_fenced_although_its_wish_to_leave_arrives() {
+    let mut world = World::new();
+    configure(&mut world, WEB, true, false);
+    world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
+    world.see(&[1, 2, 3], true);
+    world.lead(1);
+    world.pass(10);
+    world.see(&[1, 2], true);
+    let (name, value) = ("shutdown".to_owned(), Some("100".to_owned()));
+    world.tell(Event::Attribute(crate::core::attributes::Changed {
+        node: NodeId(3),
+        set: None,
+        name,
+        value,
+    }));
+    assert!(plans(&mut world, "fence"), "{:?}", planned(&world));
+}
+
+#[test]
+fn a_node_does_not_leave_while_an_operation_of_an_older_plan_runs() {
+    let mut world = World::formed();
+    world.graphs.push_back(graph(&operation(1, "start", 3, 0, &[])));
+    world.tell(Event::Replan { reason: "test".to_owned() });
+    world.pass(10);
+    assert_eq!(world.sent(), ["start web on ser3"]);
+    let actions = cluster_event(1, "do_shutdown", 3) + &operation(2, "monitor", 3, 0, &[]);
+    world.graphs.push_back(graph(&actions));
+    world.tell(Event::LeaveAsked { node: NodeId(3) });
+    world.pass(10);
+    assert!(world.records[&NodeId(3)].may_run());
+}
+
+#[test]
+fn a_boot_that_follows_a_fencing_and_never_joins_is_not_fenced() {
+    let mut world = World::new();
+    configure(&mut world, WEB, true, false);
+    world.see(&[1, 2, 3], true);
+    world.lead(1);
+    world.pass(10);
+    world.see(&[1, 2], true);
+    world.tell(Event::Fenced { node: NodeId(3), boot: None, proof: "a device".to_owned() });
+    world.boots.insert(NodeId(3), BootId(33));
+    world.histories.remove(&NodeId(3));
+    world.see(&[1, 2, 3], true);
+    world.see(&[1, 2], true);
+    assert!(!plans(&mut world, "fence"));
+}
+
+#[test]
+fn a_node_that_left_a_resource_running_and_returns_unresponsive_is_fenced() {
+    // the scheduler fences nobody while no resource is managed
+    let resources = WEB.to_owned() + &WEB.replace("web", "mail");
+    let mut world = after_maintenance(&resources, true, record("web", "start", 0, 0, 1));
+    world.histories.remove(&NodeId(3));
+    world.see(&[1, 2, 3], true);
+    world.tell(Event::Unresponsive {
+        node: NodeId(3),
+        fault: crate::core::interface::Fault::Executor,
+    });
+    assert!(plans(&mut world, "fence") && !world.controller.has_started_nothing(NodeId(3)));
+}
+
+#[test]
+fn a_new_plan_does_not_restart_a_resource_that_is_starting_after_a_failure() {
+    let mut world = World::new();
+    configure(&mut world, WEB, false, false);
+    let failed_and_stopped =
+        vec![record("web", "monitor", 10_000, 7, 2), record("web", "stop", 0, 0, 3)];
+    world.histories.insert(NodeId(3), failed_and_stopped);
+    world.graphs.push_back(graph(&operation(1, "start", 3, 0, &[])));
+    world.see(&[1, 2, 3], true);
+    world.lead(1);
+    world.pass(10);
+    assert_eq!(world.sent(), ["start web on ser3"]);
+    assert!(world.entry("web_last_failure_0").is_some());
+    world.tell(Event::Replan { reason: "test".to_owned() });
+    world.pass(10);
+    let input = &world.asked.last().unwrap().1;
+    assert!(input.descendants().all(|entry| entry.id() != Some("web_last_failure_0")));
 }

@@ -593,3 +593,36 @@ fn a_promotion_waits_for_the_probes_of_its_resource() {
         assert_eq!(world.sent(), expected, "the probe ended with {probe_rc}");
     }
 }
+
+#[test]
+fn a_monitor_that_is_cancelled_after_its_plan_leads_to_another_plan() {
+    let mut world = World::formed();
+    for plan in [operation(1, "cancel", 2, 10_000, &[]), String::new()] {
+        world.graphs.push_back(graph(&plan));
+        world.tell(Event::Replan { reason: "test".into() });
+        world.pass(10);
+    }
+    let asked = world.asked.len();
+    let status = model::ExecStatus::Cancelled;
+    world.report(
+        2,
+        model::OpRecord { status, ..crate::core::testing::record("web", "monitor", 10_000, 0, 1) },
+    );
+    world.pass(10);
+    assert_eq!(world.asked.len(), asked + 1);
+}
+
+#[test]
+fn an_unfencing_that_waits_in_a_circle_goes_first() {
+    let mut world = World::formed();
+    let after_stop =
+        r#"<inputs><trigger><rsc_op id="3" operation="x" operation_key="x"/></trigger></inputs>"#;
+    let unfencing = crate::core::testing::cluster_event(1, "stonith", 2)
+        .replace("</crm_event>", "<attributes CRM_meta_stonith_action=\"on\"/></crm_event>")
+        .replace("<inputs/>", after_stop);
+    let plan = [unfencing, operation(2, "monitor", 2, 0, &[1]), operation(3, "stop", 3, 0, &[2])];
+    world.graphs.push_back(graph(&plan.concat()));
+    world.tell(Event::Replan { reason: "test".into() });
+    world.pass(10);
+    assert_eq!(crate::core::testing::fence_requests(&world).len(), 1);
+}

@@ -37,6 +37,13 @@ impl Listening {
         }
     }
 
+    /// Listens for at least `ms` milliseconds from now.
+    pub(in crate::core) fn extend(&mut self, now: Monotonic, ms: u64) {
+        if Safeguard::PausedNodeListens.is_enabled() {
+            self.until = self.until.max(now + ms);
+        }
+    }
+
     pub(in crate::core) fn until(&self) -> Monotonic {
         self.until
     }

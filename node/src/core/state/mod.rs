@@ -3,6 +3,7 @@
 
 mod admitted;
 mod going_alone;
+mod kept_attributes;
 mod leaving;
 mod listening;
 mod mandate;
@@ -19,6 +20,7 @@ mod withdrawal;
 
 pub(super) use admitted::Admitted;
 pub(super) use going_alone::GoingAlone;
+pub(super) use kept_attributes::KeptAttributes;
 pub(super) use leaving::Leaving;
 pub(super) use listening::Listening;
 pub(super) use mandate::Mandate;

@@ -29,7 +29,8 @@ struct Peer {
     incarnation: Incarnation,
     /// The last response; before the first one, the arrival of the member.
     responded_at: u64,
-    has_responded: bool,
+    /// Any message shows that its node daemon has read its log.
+    has_started: bool,
 }
 
 /// The responses to pings, timed by a clock that stops while this node is paused.
@@ -45,6 +46,8 @@ pub(in crate::core) struct Pings {
     isolated_at: u64,
     /// A message of any other member has arrived since this node daemon started.
     has_had_message: bool,
+    /// The time in which there were other members since the last message. Restarts of a peer do not reset it.
+    without_message_ms: u64,
     /// The members whose history the DC waits for, and since when.
     unjoined_since: BTreeMap<NodeId, u64>,
 }
@@ -53,7 +56,11 @@ impl Pings {
     /// Advances the clock. Returns `true` if the next round of pings is due.
     pub(in crate::core) fn tick(&mut self, now: Monotonic) -> bool {
         let gap = self.last_tick.replace(now).map_or(0, |last| now.since(last));
-        self.clock_ms += gap.min(TICK_GAP_MAX_MS);
+        let passed_ms = gap.min(TICK_GAP_MAX_MS);
+        self.clock_ms += passed_ms;
+        if !self.peers.is_empty() {
+            self.without_message_ms += passed_ms;
+        }
         let is_due = self.clock_ms >= self.next_round_at;
         if is_due {
             self.next_round_at = self.clock_ms + PING_INTERVAL_MS;
@@ -71,7 +78,7 @@ impl Pings {
         });
         for member in view.members.values().filter(|member| member.id != me) {
             let (incarnation, responded_at) = (member.incarnation, self.clock_ms);
-            let new = Peer { incarnation, responded_at, has_responded: false };
+            let new = Peer { incarnation, responded_at, has_started: false };
             self.peers.entry(member.id).or_insert(new);
         }
     }
@@ -80,13 +87,16 @@ impl Pings {
         self.executor_responded_at = self.clock_ms;
     }
 
-    pub(in crate::core) fn message_arrived(&mut self) {
-        self.has_had_message = true;
+    pub(in crate::core) fn message_arrived(&mut self, from: NodeId) {
+        if let Some(peer) = self.peers.get_mut(&from) {
+            peer.has_started = true;
+        }
+        (self.has_had_message, self.without_message_ms) = (true, 0);
     }
 
     pub(in crate::core) fn peer_responded(&mut self, node: NodeId) {
         if let Some(peer) = self.peers.get_mut(&node) {
-            (peer.responded_at, peer.has_responded) = (self.clock_ms, true);
+            (peer.responded_at, peer.has_started) = (self.clock_ms, true);
         }
     }
 
@@ -110,14 +120,14 @@ impl Pings {
 
     /// Returns the members that have stopped responding.
     pub(in crate::core) fn late_peers(&self) -> impl Iterator<Item = NodeId> {
-        let late = self.peers.iter().filter(|(_, peer)| peer.has_responded && self.is_late(peer));
+        let late = self.peers.iter().filter(|(_, peer)| peer.has_started && self.is_late(peer));
         late.map(|(node, _)| *node)
     }
 
     /// Returns `true` if a member has not responded for the failure timeout. Either side may be at fault.
     pub(in crate::core) fn is_unreachable(&self, node: NodeId) -> bool {
         self.peers.get(&node).is_some_and(|peer| {
-            let startup_ms = if peer.has_responded { 0 } else { STARTUP_MS };
+            let startup_ms = if peer.has_started { 0 } else { STARTUP_MS };
             self.since(peer.responded_at) >= FAILURE_TIMEOUT_MS + startup_ms
         })
     }
@@ -125,8 +135,9 @@ impl Pings {
     /// Returns `true` if a member is unreachable, and this node has had a working connection in this boot. A node that
     /// has never had one could have the same fault after each reboot. `has_joined` covers earlier incarnations.
     pub(in crate::core) fn has_lost_connection(&self, has_joined: bool) -> bool {
+        let is_silent = !self.peers.is_empty() && self.without_message_ms >= FAILURE_TIMEOUT_MS;
         (has_joined || self.has_had_message)
-            && self.peers.keys().any(|node| self.is_unreachable(*node))
+            && (is_silent || self.peers.keys().any(|node| self.is_unreachable(*node)))
     }
 
     /// Notes the members whose history the DC waits for. Returns those that have missed their deadline.

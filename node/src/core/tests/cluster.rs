@@ -499,6 +499,25 @@ fn attribute_change(of: NodeId, value: Option<&str>) -> ToolRequest {
 }
 
 #[test]
+fn a_node_that_is_alone_keeps_its_attributes_when_its_daemon_restarts() {
+    let mut cluster = Cluster::with(1, UNFENCED, &["a"]);
+    let node = NodeId(1);
+    let shows_value =
+        |cluster: &Cluster| cluster.core(node).document().to_xml_compact().contains("4711");
+    cluster.tool(node, attribute_change(node, Some("4711")));
+    for is_rebooted in [false, true] {
+        cluster.run(500);
+        if is_rebooted {
+            cluster.power_off(node);
+        }
+        cluster.start(node, false);
+        cluster.view(&[node], true);
+        cluster.run(2_000);
+        assert_eq!(shows_value(&cluster), !is_rebooted);
+    }
+}
+
+#[test]
 fn a_dc_hears_all_attributes_before_the_history_it_asked_for() {
     let mut cluster = Cluster::with(2, UNFENCED, &["a"]);
     let (dc, at) = (cluster.dc(), cluster.follower());

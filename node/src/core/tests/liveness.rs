@@ -152,3 +152,27 @@ fn a_node_of_a_pair_withdraws_also_after_a_restart_of_its_daemon() {
     cluster.run(2 * DEADLINES_MS);
     assert!(cluster.host(faulty).heartbeats_suspended);
 }
+
+#[test]
+fn a_node_that_reboots_with_a_hung_executor_before_it_is_missed_is_not_fenced() {
+    let mut cluster = formed(3, &[FENCED, &[("no-quorum-policy", "ignore")]].concat());
+    let node = cluster.follower();
+    cluster.power_off(node);
+    cluster.host(node).executor_hangs = true;
+    cluster.start(node, false);
+    cluster.view(&[NodeId(1), NodeId(2), NodeId(3)], true);
+    assert_eq!(first_fencing(&mut cluster), [""; 0]);
+    assert!(["a", "b", "c"].iter().all(|id| cluster.home(id).len() == 1));
+}
+
+#[test]
+fn a_member_that_has_sent_any_message_gets_no_time_to_start() {
+    let mut cluster = formed(3, FENCED);
+    let (dc, node) = (cluster.dc(), cluster.follower());
+    cut(&mut cluster, node, true);
+    cluster.start(node, false);
+    cluster.view(&[NodeId(1), NodeId(2), NodeId(3)], true);
+    let message = crate::core::message::PeerMessage::StatusWanted;
+    cluster.input(dc, Input::Peer { from: node, message });
+    assert_eq!(first_fencing(&mut cluster), [format!("reboot n{node}")]);
+}

@@ -83,3 +83,36 @@ fn a_side_that_has_just_regained_quorum_listens_before_it_fences() {
         assert_eq!(cluster.fenced.len(), fencings, "after {away_ms} ms");
     }
 }
+
+#[test]
+fn a_dc_that_wakes_alone_does_not_continue_its_plan() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    cluster.devices_work = false;
+    let (dc, peer) = (cluster.dc(), cluster.follower());
+    let home = cluster.home("a");
+    cluster.held.extend([(dc, peer), (peer, dc)]);
+    cluster.now += 6 * TOKEN_MS;
+    // Its executor reports a restart while it is in doubt. A DC would answer that with a command.
+    let before = cluster.host(dc).executor.highest;
+    cluster.input(dc, Input::ExecutorUp);
+    cluster.view(&[dc], true);
+    assert_eq!(cluster.host(dc).executor.highest, before);
+    assert_eq!(cluster.home("a"), home);
+}
+
+#[test]
+fn an_unfenced_side_that_has_just_regained_quorum_listens_before_it_starts() {
+    let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
+    let late = NodeId(3);
+    let resource = ["a", "b", "c"].into_iter().find(|id| cluster.home(id) == [late]).unwrap();
+    cluster.host(late).stalled = true;
+    cluster.held.extend([(ME, late), (late, ME), (PEER, late), (late, PEER)]);
+    for node in [ME, PEER] {
+        cluster.start(node, false);
+    }
+    cluster.view(&[ME, PEER], true);
+    cluster.run(TOKEN_MS - 100);
+    assert_eq!(cluster.home(resource), [late]);
+    cluster.run(TOKEN_MS);
+    assert_eq!(cluster.home(resource).len(), 2, "nobody fences");
+}

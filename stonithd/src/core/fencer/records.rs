@@ -1,5 +1,7 @@
 //! Keeps the history the same on all members, and acts on each change of a record.
 
+use std::collections::BTreeMap;
+
 use model::{NodeId, View};
 
 use super::Fencer;
@@ -8,7 +10,7 @@ use crate::core::fencing::{Cancellation, Fencing};
 use crate::core::history::{Record, State};
 use crate::core::interface::{Call, Effect, Message};
 use crate::core::outbox::Outbox;
-use crate::core::request::{Action, Request, Target};
+use crate::core::request::{Action, FencingId, Request, Target};
 
 impl Fencer {
     /// Stores a record and sends it to all members.
@@ -36,6 +38,11 @@ impl Fencer {
         let Context { cluster, catalog, history, .. } = &self.context;
         let known = history.get(id);
         let was_open = known.is_some_and(|known| !known.has_ended());
+        let is_supposed = from != id.by && matches!(record.state, State::Failed(_));
+        if was_open && is_supposed && id.by != self.me() && cluster.is_present(id.by) {
+            // The sender has lost the coordinator, and this node has not. The coordinator answers if it has ended.
+            return out.send(id.by, Message::Records(known.into_iter().cloned().collect()));
+        }
         let is_news = was_open || known.is_none();
         // The target was confirmed off on another side of the cluster, and is running on this side.
         if !was_open
@@ -45,6 +52,12 @@ impl Fencer {
         {
             record.lifted = record.was_stopped;
             record.refuted = !record.was_stopped;
+        }
+        if history.is_outdated(&record) {
+            record.lifted = true;
+        } else if !was_open && may_be_undone(&self.context, &record) {
+            record.lifted = true;
+            out.send_to_all(cluster.subscribers(), &Message::Records(vec![record.clone()]));
         }
         let has_ended = self.store(&record, from == id.by, out);
         if (record.refuted || record.lifted) && !was_open {
@@ -97,21 +110,60 @@ impl Fencer {
 
     /// Voids the proofs for the boots that have joined since the former view: those boots are running.
     pub(super) fn void_proofs_of_returned(&mut self, former: &View, out: &mut Outbox<'_>) {
-        let Context { cluster, catalog, history, .. } = &mut self.context;
-        let members = &cluster.view().members;
-        for member in members.values().filter(|member| !former.has_boot(member.id, member.boot)) {
-            // A device that cuts off storage leaves its target running, so its confirmation was true.
-            history.lift(|record| {
+        let Context { now, cluster, catalog, history, .. } = &mut self.context;
+        let members = cluster.view().members.values();
+        let mut wrong = Vec::new();
+        for member in members.filter(|member| !former.has_boot(member.id, member.boot)) {
+            let is_meant = |record: &Record| {
                 let Target { node, boot, .. } = record.request.target;
                 (node, boot) == (Some(member.id), Some(member.boot))
-                    && (cuts_storage(catalog, record) || record.was_stopped)
+            };
+            // A device that cuts off storage leaves its target running, so its confirmation was true.
+            history.lift_for_return(|record| {
+                is_meant(record) && (cuts_storage(catalog, record) || record.was_stopped)
             });
-            let Some(alarm) = history.refute(member.id, member.boot) else { continue };
-            // One member reports it for all.
-            if members.keys().find(|node| **node != member.id) == Some(&cluster.me()) {
-                out.push(Effect::Warn(alarm));
+            let token_ms = cluster.token_ms();
+            let is_recent = |record: &Record| {
+                !record.devices.is_empty()
+                    && record.ended.is_some_and(|at| (at..at + token_ms / 2).contains(&now.wall))
+            };
+            for record in history.lift(|record| is_meant(record) && is_recent(record)) {
+                self.recent_returns.add(record.id, now.monotonic + 2 * token_ms);
+            }
+            wrong.extend(
+                history
+                    .all()
+                    .filter(|record| record.proves_off() && is_meant(record))
+                    .map(|record| record.id),
+            );
+        }
+        self.refute(&wrong, out);
+    }
+
+    /// Refutes the proofs whose targets returned just afterwards and are still members.
+    pub(super) fn judge_recent_returns(&mut self, out: &mut Outbox<'_>) {
+        let Context { now, cluster, history, .. } = &self.context;
+        let mut due = self.recent_returns.take_due(now.monotonic);
+        due.retain(|id| {
+            history.get(*id).is_some_and(|record| cluster.is_running(&record.request.target))
+        });
+        self.refute(&due, out);
+    }
+
+    /// Marks proofs as wrong. One member raises the alarm for all, once for each target.
+    fn refute(&mut self, proofs: &[FencingId], out: &mut Outbox<'_>) {
+        let Context { cluster, history, .. } = &mut self.context;
+        let mut alarms = BTreeMap::new();
+        for id in proofs {
+            let Some(record) = history.refute(*id) else { continue };
+            let target = record.request.target.node;
+            if cluster.view().members.keys().find(|node| Some(**node) != target)
+                == Some(&cluster.me())
+            {
+                alarms.extend(record.alarm().map(|alarm| (target, alarm)));
             }
         }
+        alarms.into_values().for_each(|alarm| out.push(Effect::Warn(alarm)));
     }
 
     /// Ends a record whose coordinator is gone. If it was completing a reboot, one member takes that over.
@@ -135,23 +187,29 @@ impl Fencer {
             // A coordinator that has restarted does not withdraw its calls.
             self.jobs.withdraw(&self.context, |call| call.fencing == record.id, out);
         }
+        let is_new = self.context.history.get(record.id).is_none();
         let has_ended = self.context.history.take(record.clone(), is_first_hand);
         let Request { target, action, .. } = &record.request;
         if record.is_fencing() && self.context.is_being_fenced(&target.name) {
             self.stop_unfencing(&target.name, |_| true, out);
         }
         let is_open = self.context.history.get(record.id).is_some_and(|known| !known.has_ended());
-        if is_open && *action == Action::On && record.completes.is_none() {
-            self.lift_storage_fencings(&target.name, out);
+        if (is_open || is_new) && *action == Action::On && record.completes.is_none() {
+            self.lift_storage_fencings(record, out);
         }
         has_ended
     }
 
     /// Voids the proofs that an unfencing undoes. If the node is lost again, it must be fenced again.
-    fn lift_storage_fencings(&mut self, name: &str, out: &mut Outbox<'_>) {
+    fn lift_storage_fencings(&mut self, unfencing: &Record, out: &mut Outbox<'_>) {
         let Context { cluster, catalog, history, .. } = &mut self.context;
-        let lifted = history
-            .lift(|record| record.request.target.is_named(name) && cuts_storage(catalog, record));
+        let name = &unfencing.request.target.name;
+        history.forget_return(name);
+        let lifted = history.lift(|record| {
+            record.request.target.is_named(name)
+                && cuts_storage(catalog, record)
+                && may_follow(unfencing, record)
+        });
         if !lifted.is_empty() {
             out.send_to_all(cluster.others(), &Message::Records(lifted));
         }
@@ -199,4 +257,25 @@ impl Fencer {
         };
         self.cancel_where(is_needless, Cancellation::Proven(record.id));
     }
+}
+
+/// Returns `true` if another side of the cluster has cut a node off from its storage, and this side has been unfencing
+/// that node without knowing of it.
+fn may_be_undone(context: &Context, proof: &Record) -> bool {
+    let is_unfencing = |other: &Record| {
+        other.request.action == Action::On
+            && other.completes.is_none()
+            && other.request.target.is_same(&proof.request.target)
+            && may_follow(other, proof)
+    };
+    let is_known = context.history.get(proof.id).is_some_and(|known| known.state == State::Done);
+    !is_known
+        && proof.proves_off()
+        && cuts_storage(&context.catalog, proof)
+        && context.history.all().any(is_unfencing)
+}
+
+/// Returns `true` unless an unfencing had ended before a fencing began.
+fn may_follow(unfencing: &Record, fencing: &Record) -> bool {
+    unfencing.ended.is_none_or(|ended| ended > fencing.began)
 }

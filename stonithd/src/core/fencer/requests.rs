@@ -97,7 +97,7 @@ impl Fencer {
         let mut record = self.new_record(request, State::Pending);
         record.devices.push(orphan.device.clone());
         if let Some(original) = self.context.history.get(orphan.fencing) {
-            record.was_member = original.was_member;
+            (record.was_member, record.readmissions) = (original.was_member, original.readmissions);
         }
         let call = Call { fencing: record.id, ..orphan.clone() };
         let deadline = self.jobs.adopt(&orphan, call.clone()).unwrap_or(self.context.now.monotonic);
@@ -246,7 +246,7 @@ impl Fencer {
     }
 
     fn new_record(&mut self, request: Request, state: State) -> Record {
-        let Context { now, cluster, .. } = &self.context;
+        let Context { now, cluster, history, .. } = &self.context;
         self.last_number += 1;
         let mut record = Record {
             id: FencingId { by: cluster.me(), number: self.last_number },
@@ -260,6 +260,7 @@ impl Fencer {
             refuted: false,
             lifted: false,
             was_stopped: false,
+            readmissions: history.readmissions(&request.target),
             completes: None,
             interrupted: Vec::new(),
             disproved: Vec::new(),

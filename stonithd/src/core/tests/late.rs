@@ -104,6 +104,11 @@ fn a_node_that_returns_without_its_storage_raises_no_alarm() {
     members(&mut world, &[1, 2, 3]);
     assert_eq!(world.warnings, [""; 0]);
     assert!(!world.fencers[&NodeId(1)].records()[0].refuted);
+    let is_cut_off =
+        |world: &World| world.fencers[&NodeId(1)].storage_fencing(&target(3)).is_some();
+    assert!(is_cut_off(&world), "a DC that comes later must know");
+    world.fence(1, request(3, Action::On, true));
+    assert!(!is_cut_off(&world));
 }
 
 #[test]
@@ -224,6 +229,7 @@ fn a_target_that_returns_after_the_loss_of_its_coordinator_gets_its_power_back()
         world.fence(4, request(3, action, true));
         world.run(1_000);
         world.fencers.remove(&NodeId(4));
+        world.cut_off.insert(NodeId(4));
         members(&mut world, &[1, 2]);
         world.run(60_000);
         assert_eq!(world.used, ["a off n3 on n4"], "a lost target gets no power");
@@ -248,4 +254,105 @@ fn a_target_that_returns_after_a_failed_level_gets_its_power_back() {
     members(&mut world, &[1, 2, 3, 4]);
     world.run(60_000);
     assert_eq!(world.used, ["a on n3 on n1"]);
+}
+
+#[test]
+fn a_proof_from_before_a_readmission_counts_for_nothing() {
+    let mut world = World::new(3, &config(ANY, ""));
+    world.unfence(false);
+    world.fence(1, request(3, Action::Off, true));
+    world.run(1_000);
+    world.restart(2, &config(ANY, ""));
+    world.unfence(false);
+    let counts = [((NodeId(3), BootId(3)), 1)];
+    world.tell(NodeId(2), Event::Readmissions(counts.into()));
+    world.connect(1, 2);
+    let is_off = |world: &World| [1, 2].map(|node| world.fencers[&NodeId(node)].is_off(&target(3)));
+    assert!(!is_off(&world)[1]);
+    world.tell(NodeId(1), Event::Readmissions(counts.into()));
+    assert_eq!(is_off(&world), [false, false]);
+    world.fence(2, request(3, Action::Off, true));
+    world.run(1_000);
+    assert_eq!(is_off(&world), [true, true]);
+}
+
+#[test]
+fn a_proof_that_arrives_during_an_unfencing_counts_for_nothing() {
+    let mut world = World::new(3, &config(ANY, ""));
+    world.unfence(false);
+    world.split(&[1, 2], &[3]);
+    world.fence(3, request(2, Action::Off, false));
+    world.run(1_000);
+    world.fence(1, request(2, Action::On, true));
+    world.connect(1, 3);
+    assert_eq!([1, 3].map(|node| world.fencers[&NodeId(node)].is_off(&target(2))), [false; 2]);
+}
+
+#[test]
+fn a_node_of_a_pair_stops_its_unfencing_when_it_loses_the_other_one() {
+    let mut world = World::new(2, &config(ANY, ""));
+    world.unfence(true);
+    world.takes_ms = 5_000;
+    world.fence(1, request(1, Action::On, true));
+    members(&mut world, &[1]);
+    world.run(1_000);
+    assert_eq!(world.ends(1), ["n1 stays: the node that coordinated it has no quorum"]);
+}
+
+#[test]
+fn a_node_that_has_lost_the_coordinator_does_not_end_its_fencing_for_others() {
+    let mut world = acting();
+    world.cut_off.insert(NodeId(3));
+    world.split(&[1, 2], &[3]);
+    world.cut_off.clear();
+    world.connect(2, 3);
+    world.run(60_000);
+    assert_eq!(world.ends(2), ["n4 off: f on n2 confirms 'reboot': Success"]);
+}
+
+#[test]
+fn the_last_heartbeats_of_a_fenced_node_raise_no_alarm() {
+    for stays in [false, true] {
+        let mut world = World::new(3, &config(ANY, ""));
+        world.tell(NodeId(1), Event::Token(1_000));
+        world.wrong.insert("f".to_owned());
+        members(&mut world, &[1, 2]);
+        world.fence(1, request(3, Action::Reboot, true));
+        world.run(100);
+        members(&mut world, &[1, 2, 3]);
+        assert!(!world.fencers[&NodeId(1)].is_off(&target(3)));
+        world.run(1_000);
+        if !stays {
+            members(&mut world, &[1, 2]);
+        }
+        world.run(2_000);
+        assert_eq!(world.warnings.len(), usize::from(stays), "{:?}", world.warnings);
+    }
+}
+
+#[test]
+fn a_restarted_coordinator_is_asked_about_a_fencing_that_another_node_has_given_up() {
+    let mut world = acting();
+    world.restart(1, &config(ANY, ""));
+    world.cut_off.insert(NodeId(3));
+    world.split(&[1, 2], &[3]);
+    world.cut_off.clear();
+    world.connect(2, 3);
+    world.run(60_000);
+    assert!(!world.is_target(2, 4));
+}
+
+#[test]
+fn an_unfencing_that_a_node_has_missed_voids_its_proof() {
+    let mut world = World::new(3, &config(ANY, ""));
+    world.unfence(false);
+    world.split(&[1], &[2, 3]);
+    world.fence(1, request(3, Action::Off, false));
+    world.run(1_000);
+    world.fence(2, request(3, Action::On, false));
+    world.run(1_000);
+    members(&mut world, &[1, 2, 3]);
+    assert!(world.fencers[&NodeId(1)].storage_fencing(&target(3)).is_some());
+    world.connect(1, 2);
+    assert!(world.fencers[&NodeId(1)].storage_fencing(&target(3)).is_none());
 }
