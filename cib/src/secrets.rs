@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::AgentSpec;
 use model::secret::{self, Scrubber};
 
+use crate::resources::is_resource;
 use crate::tree::{Content, Element};
 
 /// The names of the parameters that an agent's metadata marks as secret.
@@ -68,17 +69,24 @@ fn agent_named_by(element: &Element) -> Option<AgentSpec> {
     })
 }
 
-/// Returns the agent of the primitive or template whose instance attributes contain the last of `ancestors`.
-fn agent_around(document: &Element, ancestors: &[&Element]) -> Option<AgentSpec> {
-    ancestors.last().filter(|set| set.name() == "instance_attributes")?;
-    let resource =
-        ancestors.iter().rfind(|element| matches!(element.name(), "primitive" | "template"))?;
-    agent_named_by(resource).or_else(|| {
-        let templates = document.at(&["configuration", "resources"])?.children_named("template");
-        templates
-            .filter(|template| template.id() == resource.get("template"))
-            .find_map(agent_named_by)
-    })
+/// Returns the agents that get the instance attributes which are the last of `ancestors`. Those of a group or a clone
+/// go to each of its primitives.
+fn agents_around(document: &Element, ancestors: &[&Element]) -> Vec<AgentSpec> {
+    let is_owner = |element: &&&Element| is_resource(element) || element.name() == "template";
+    let is_parameter = ancestors.last().is_some_and(|set| set.name() == "instance_attributes");
+    let Some(owner) = ancestors.iter().rfind(is_owner).filter(|_| is_parameter) else {
+        return Vec::new();
+    };
+    let agent_of = |resource: &Element| {
+        agent_named_by(resource).or_else(|| {
+            let templates =
+                document.at(&["configuration", "resources"])?.children_named("template");
+            let wanted = resource.get("template")?;
+            templates.filter(|template| template.id() == Some(wanted)).find_map(agent_named_by)
+        })
+    };
+    let members = owner.descendants().filter(|element| element.name() == "primitive");
+    members.chain([*owner]).filter_map(agent_of).collect()
 }
 
 type Lookup<'a> = Box<dyn Fn(&AgentSpec) -> Option<PrivateParameters> + 'a>;
@@ -117,7 +125,7 @@ impl<'a> Masking<'a> {
         match (element.name(), attribute) {
             ("nvpair", "value") => {
                 let name = element.get("name").unwrap_or_default();
-                let is_private = agent_around(document, ancestors).is_some_and(|agent| {
+                let is_private = agents_around(document, ancestors).into_iter().any(|agent| {
                     let mut agents = self.agents.borrow_mut();
                     let private =
                         agents.entry(agent).or_insert_with_key(|agent| (self.lookup)(agent));
@@ -226,6 +234,16 @@ mod tests {
             .iter()
             .fold(DOCUMENT.to_owned(), |text, secret| text.replace(secret, secret::MASK));
         assert_eq!(masking.document(&document, &scrubber), parse(&expected).unwrap());
+    }
+
+    #[test]
+    fn a_private_parameter_of_a_group_is_masked() {
+        let text = r#"<cib><configuration><resources><group id="g"><instance_attributes id="i">
+            <nvpair id="a" name="pin" value="4711"/><nvpair id="b" name="port" value="80"/></instance_attributes>
+            <primitive id="p" class="ocf" provider="p" type="Door"/></group></resources></configuration></cib>"#;
+        let masking = Masking::new(|_| Some(["pin".to_owned()].into()));
+        let masked = masking.document(&parse(text).unwrap(), &Scrubber::default());
+        assert_eq!(masked, parse(&text.replace("4711", secret::MASK)).unwrap());
     }
 
     #[test]

@@ -171,7 +171,12 @@ fn ask(program: &Path, arguments: &[String], name: &AgentName) -> Result<String,
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::null());
     if name.is_stonith() {
+        // Some agents read only their command line, others only their input.
         command.args(["-o", "metadata"]);
+        let input = std::io::pipe().and_then(|(reader, mut writer)| {
+            std::io::Write::write_all(&mut writer, b"action=metadata\n").map(|()| reader)
+        });
+        command.stdin(input.map_err(|error| format!("cannot make a pipe: {error}"))?);
     } else {
         command.arg("meta-data").env("OCF_ROOT", ocf_root());
         command.env("OCF_RESOURCE_TYPE", &name.kind);

@@ -24,9 +24,9 @@ case "$input" in *action=list*) exec cat /usr/sbin/fence_cloud.list;; esac
 echo "$input" | /usr/sbin/fence_lab
 "#;
 
-/// Always fails and quotes its input. Only the metadata says that `pin` is secret.
+/// Ignores its command line, always fails and quotes its input. Only the metadata says that `pin` is secret.
 const TALKATIVE_AGENT: &str = r#"#!/bin/sh
-input=$(echo "$@"; [ $# != 0 ] || cat)
+input=$(cat)
 case "$input" in
 *metadata*) echo '<resource-agent name="fence_talk"><parameters><parameter name="plug"/>
     <parameter name="pin" private="1"/></parameters><actions><action name="reboot"/><action name="monitor"/>
