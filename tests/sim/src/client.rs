@@ -164,6 +164,13 @@ impl World {
         self.client.todo.push_back(Wish::Cleanup);
     }
 
+    /// Cleans up again if a failure from the time of the faults is reported late, and no fencing can end it.
+    pub(crate) fn clean_up_late_failure(&mut self) {
+        if self.calm && !self.setting.fencing.works() {
+            self.client.todo.push_back(Wish::Cleanup);
+        }
+    }
+
     /// Asks (again) for what must be done.
     pub(crate) fn pursue(&mut self) {
         if self.client.retry_at > self.now {

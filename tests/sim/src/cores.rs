@@ -11,7 +11,7 @@ use node::core::vouching::Voucher;
 use node::core::work::AT_ONCE_BYTES;
 use node::core::{Input, NodeCore, Output, Settings};
 use stonithd::core::device::AgentTraits;
-use stonithd::core::{Message, State};
+use stonithd::core::{Message, Record, State};
 
 use crate::disk::Batch;
 use crate::host::{DaemonLife, Hang, STUCK_MS};
@@ -69,6 +69,7 @@ impl World {
             seed: None,
             found: None,
             decisions: String::new(),
+            attributes: self.host(node).kept_attributes.clone(),
             may_go_alone: false,
             // half of the daemons hand out all work on the document
             at_once_bytes: if salt % 2 == 0 { AT_ONCE_BYTES } else { 0 },
@@ -169,6 +170,13 @@ impl World {
         for effect in out {
             match effect {
                 Effect::Send { link, to, heartbeat } => {
+                    let wish = &heartbeat.proposal;
+                    if heartbeat.installed.as_ref().is_some_and(|view| view.digest != wish.digest) {
+                        self.note(|| {
+                            let members: Vec<u32> = wish.members.iter().map(|id| id.0).collect();
+                            format!("n{node} proposes {} {members:?} {:?}", wish.number, wish.worth)
+                        });
+                    }
                     self.send_heartbeat(node, link, &to, &heartbeat);
                 }
                 Effect::View(view) => self.install_view(node, life, view),
@@ -178,11 +186,11 @@ impl World {
                     self.after(1, Happening::Input { node, life, input });
                 }
                 Effect::MemberRestarted { node: other, .. } => self.break_wire(node, other),
+                Effect::Peer { node: peer, change } => {
+                    self.note(|| format!("n{node} sees n{peer}: {change:?}"))
+                }
                 // every node has the same corosync.conf here
-                Effect::AnswerUnlisted { .. }
-                | Effect::Peer { .. }
-                | Effect::LinkChange { .. }
-                | Effect::Warning(_) => {}
+                Effect::AnswerUnlisted { .. } | Effect::LinkChange { .. } | Effect::Warning(_) => {}
             }
         }
         self.arm_group(node);
@@ -196,7 +204,8 @@ impl World {
         self.host(node).last_view = view.number;
         for (other, host) in &mut self.hosts {
             // a new boot is known: what the old one ran is certain to be gone
-            if *other != node && host.powered && view.has_boot(*other, host.boot) {
+            let is_new_boot = host.powered || host.lost_in_boot != host.boots;
+            if *other != node && is_new_boot && view.has_boot(*other, host.boot) {
                 host.lost_with.clear();
             }
         }
@@ -210,6 +219,7 @@ impl World {
         let before = &daemon.core.view().members;
         let lost: Vec<NodeId> =
             before.keys().copied().filter(|id| !view.members.contains_key(id)).collect();
+        let had_witness = before.len() > 2;
         let joined: Vec<_> =
             view.members.values().filter(|m| !before.contains_key(&m.id)).collect();
         let merges = joined.iter().any(|m| daemon.met.get(&m.id) == Some(&m.incarnation));
@@ -224,7 +234,8 @@ impl World {
         for other in lost {
             self.break_wire(node, other);
             self.reach(Step::LossSeen, node, other);
-            if is_current {
+            let accused = self.host(other).core.as_ref().and_then(|daemon| daemon.group.view());
+            if is_current && had_witness && accused.is_some_and(|view| view.quorate) {
                 let outcome = self.causes.check_view(node, view, other);
                 self.hold(outcome);
             }
@@ -243,7 +254,12 @@ impl World {
     pub(crate) fn check_loop(&mut self, node: NodeId, life: u64) {
         let now = self.now;
         if let Some(daemon) = self.daemon_of(node, life) {
-            let is_stuck = daemon.stalled_until > now || daemon.is_withdrawn;
+            let (stalled_until, is_withdrawn) = (daemon.stalled_until, daemon.is_withdrawn);
+            if stalled_until > now {
+                // another hang may have lengthened this one
+                self.at(stalled_until, Happening::LoopChecked { node, life });
+            }
+            let is_stuck = stalled_until > now || is_withdrawn;
             self.group_event(node, Event::Stuck(is_stuck));
         }
     }
@@ -298,7 +314,12 @@ impl World {
         // what the DC commands passes through the node daemon of the node it is for
         let passes = matches!(&input, Input::Peer { message: PeerMessage::Command(_), .. });
         let (role, mut out) = (core.core.controller().duty(), Vec::new());
+        let had_quorum = core.core.view().quorate;
         core.core.handle(clocks, input, &mut out);
+        if core.core.view().quorate != had_quorum {
+            // a node that leaves can count itself out without a new view
+            core.view_at = now;
+        }
         let role_now = core.core.controller().duty();
         if role_now != role {
             self.note(|| format!("n{node} is {role_now:?} now"));
@@ -334,6 +355,7 @@ impl World {
                     let input = Box::new(Input::Worked(Box::new(job.run())));
                     self.after(took, Happening::Input { node, life, input });
                 }
+                Output::KeepAttributes(text) => self.host(node).kept_attributes = text,
                 Output::Born => self.host(node).marked = false,
                 Output::Executor(command) => {
                     if !passes {
@@ -364,9 +386,14 @@ impl World {
                 Output::StopFenceAgent { run } => self.stop_fence_agent(node, run),
                 Output::Journal(entry) => {
                     self.note(|| format!("n{node} journal: {:?}", entry.what));
+                    if matches!(&entry.what, What::FailCount { count, .. } if count == "INFINITY") {
+                        self.clean_up_late_failure();
+                    }
                     if let What::Fenced { node: name, .. } = &entry.what {
                         let fenced = self.setting.nodelist().into_iter().find(|(_, n)| n == name);
-                        self.reach(Step::Confirmed, node, fenced.map_or(node, |(id, _)| id));
+                        let fenced = fenced.map_or(node, |(id, _)| id);
+                        self.host(fenced).is_cut_off_unnoticed = false;
+                        self.reach(Step::Confirmed, node, fenced);
                     }
                 }
                 Output::Leave { in_order } => self.leave(node, life, in_order),
@@ -403,6 +430,23 @@ impl World {
         let Message::Records(records) = message else {
             return self.note(|| format!("n{from} fencer to n{to}: {message:?}"));
         };
+        self.note(|| {
+            let brief = |record: &Record| {
+                let (id, request) = (record.id, &record.request);
+                let state = if record.has_ended() { "ended" } else { "open" };
+                format!(
+                    "{}.{} {} {} {state}",
+                    id.by,
+                    id.number % 1_000,
+                    request.action,
+                    request.target.name
+                )
+            };
+            format!(
+                "n{from} records to n{to}: {}",
+                records.iter().map(brief).collect::<Vec<_>>().join(", ")
+            )
+        });
         let pending = records.iter().filter(|record| record.state == State::Pending);
         let mut requests = pending.map(|record| &record.request);
         if let Some(target) = requests.find(|r| r.action.ends_boot()).and_then(|r| r.target.node) {

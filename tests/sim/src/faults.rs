@@ -341,7 +341,6 @@ impl World {
         let life = daemon.life;
         if end > now + STUCK_MS {
             self.after(STUCK_MS, Happening::LoopChecked { node, life });
-            self.at(end, Happening::LoopChecked { node, life });
         }
     }
 

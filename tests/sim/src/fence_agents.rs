@@ -88,6 +88,10 @@ impl World {
             self.causes.note_fault();
             return self.end_fence_agent(number, Err("the device does not respond".to_owned()));
         }
+        if !self.host(agent.by).is_in_boot(agent.boots) {
+            // nobody knows of this action, so its target is lost like after a power failure
+            self.causes.note_fault();
+        }
         if agent.switches_on {
             self.switch_on(agent);
         } else {
@@ -126,6 +130,7 @@ impl World {
                 let now = self.now;
                 self.host(target).cut_off_at.get_or_insert(now);
                 if std::mem::take(&mut self.host(target).has_storage) {
+                    self.host(target).is_cut_off_unnoticed = true;
                     self.note(|| format!("n{target} is cut off from the storage"));
                     self.count_fencing(target);
                 }

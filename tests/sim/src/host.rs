@@ -30,6 +30,10 @@ pub(crate) struct Host {
     pub(crate) has_storage: bool,
     /// The time at which a device took the storage, until a device gives it back.
     pub(crate) cut_off_at: Option<u64>,
+    /// The last boot, counted like `boots`, that added to `lost_with`.
+    pub(crate) lost_in_boot: u64,
+    /// No node has learned that the host was cut off.
+    pub(crate) is_cut_off_unnoticed: bool,
     pub(crate) sbd: Sbd,
     /// The error of the wall clock.
     pub(crate) clock_offset_ms: i64,
@@ -51,6 +55,8 @@ pub(crate) struct Host {
     pub(crate) disk: Disk,
     /// Of `pcs cluster setup`.
     pub(crate) marked: bool,
+    /// The copy of its transient attributes in `/run/systole`.
+    pub(crate) kept_attributes: String,
     pub(crate) incarnation: u64,
     pub(crate) last_view: u64,
     pub(crate) core: Option<DaemonLife>,
@@ -198,6 +204,8 @@ impl Host {
             supplies_off: BTreeSet::new(),
             has_storage,
             cut_off_at: None,
+            lost_in_boot: 0,
+            is_cut_off_unnoticed: false,
             sbd: Sbd::default(),
             clock_offset_ms: 0,
             hang: None,
@@ -210,6 +218,7 @@ impl Host {
             boots: 0,
             disk: Disk::default(),
             marked: true,
+            kept_attributes: String::new(),
             incarnation: 0,
             last_view: 0,
             core: None,

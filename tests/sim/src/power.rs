@@ -72,7 +72,10 @@ impl World {
         host.switched_at = now;
         let processes = std::mem::take(&mut host.processes).into_values();
         let starts = processes.filter(|process| process.operation.action == AgentAction::Start);
-        host.lost_with.extend(starts.map(|process| process.operation.resource.clone()));
+        host.active.extend(starts.map(|process| process.operation.resource.clone()));
+        if !host.active.is_empty() {
+            host.lost_in_boot = host.boots;
+        }
         host.lost_with.append(&mut host.active);
         host.calls.clear();
         host.fence_runs.clear();
@@ -97,6 +100,7 @@ impl World {
         }
         let Some(daemon) = self.daemon_of(node, life) else { return };
         daemon.left_in_order = Some(in_order);
+        self.host(node).kept_attributes.clear();
         // its last messages go out first
         self.after(20, Happening::LeaveGroup { node, life });
         self.after(LEAVE_MS, Happening::Left { node, life });

@@ -2,6 +2,7 @@
 
 use model::NodeId;
 
+use crate::host::Hang;
 use crate::invariants::{afterwards, deadlines, no_quorum};
 use crate::setting::{Fencing, Pace};
 use crate::step::{STEPS, Step};
@@ -61,6 +62,7 @@ impl World {
         let is_idle = self.schedule.faults_end_at <= self.now
             && self.client.is_content()
             && self.agents.is_empty()
+            && self.are_watchdogs_fed()
             && self.hosts.values().all(|host| host.is_undisturbed(self.setting.fencing))
             && afterwards::is_idle(&self.hosts);
         if !is_idle {
@@ -102,10 +104,30 @@ impl World {
     }
 
     /// Does the work that the cluster leaves to the operator: switches on a host whose `on` has failed,
-    /// and reboots a host that stays cut off from the storage or that hangs without resources.
+    /// reboots a host that stays cut off from the storage or that hangs without resources, and repairs the
+    /// firewall of a node that no other one can replace.
     fn repair(&mut self, node: NodeId) {
         let now = self.now;
+        let breaks_tie = self.setting.fencing == Fencing::Watchdog && node == NodeId(1);
+        let hangs_since = self.host(node).hang.map_or(u64::MAX, |(_, since)| since);
+        let mut peers = self.hosts.iter().filter(|(id, _)| **id != node);
+        let peer_is_new = peers
+            .any(|(_, peer)| peer.core.as_ref().is_some_and(|daemon| daemon.began > hangs_since));
+        let pair_waits = self.setting.nodes == 2
+            && (breaks_tie || peer_is_new || !self.causes.lets_resources_stop());
         let host = self.host(node);
+        let is_sole_dc = host.core.as_ref().is_some_and(|daemon| {
+            daemon.core.consensus().is_sole_voter() && daemon.core.dc() == Some(node)
+        });
+        let is_walled_in = |(hang, since): &mut (Hang, u64)| {
+            *hang == Hang::Messages
+                && (is_sole_dc || pair_waits)
+                && now - *since >= deadlines::EMPTY_NODE_MS
+        };
+        if host.hang.take_if(is_walled_in).is_some() {
+            self.note(|| format!("the operator repairs the firewall of n{node}"));
+            return self.unmute(&self.connections_of(node));
+        }
         let is_overdue = |since: u64| now - since.max(host.switched_at) >= OPERATOR_MS;
         let hangs_empty = host.active.is_empty()
             && host.hang.is_some_and(|(_, since)| now - since >= deadlines::EMPTY_NODE_MS);
@@ -130,6 +152,8 @@ impl World {
             host.disk.slow = (0, 0);
             host.stops_fail = false;
         }
+        // the operator's cleanup may move resources
+        self.causes.note_fault();
         self.wish_all_well();
     }
 }

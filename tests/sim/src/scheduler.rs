@@ -19,8 +19,10 @@ pub(crate) fn plan(document: &Element, now: WallTime) -> Result<Answer, String> 
     let plan = pengine::schedule(document, now, &options);
     let status = pengine::status::read(document, now, &options);
     let mut objections = pengine::check::objections(&status, &plan.graph);
-    // no constraint of a random world makes one
-    objections.extend(pengine::check::cycle(&plan.graph));
+    // No constraint of a random world makes a cycle. The controller resolves one that an unfencing makes.
+    let unfences =
+        plan.graph.descendants().any(|one| one.get("CRM_meta_stonith_action") == Some("on"));
+    objections.extend(pengine::check::cycle(&plan.graph).filter(|_| !unfences));
     if !objections.is_empty() {
         let objections = objections.join("; ");
         return Err(format!("the plan does not pass its check: {objections}"));

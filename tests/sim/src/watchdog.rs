@@ -31,6 +31,12 @@ impl World {
         self.host(node).sbd.disk_lost_until <= self.now
     }
 
+    /// Returns `true` if every armed watchdog was fed after the end of the last fault.
+    pub(crate) fn are_watchdogs_fed(&self) -> bool {
+        let mut deadlines = self.hosts.values().filter_map(|host| host.sbd.expires_at);
+        deadlines.all(|at| at >= self.schedule.faults_end_at + WATCHDOG_MS)
+    }
+
     /// Kills the daemon. It starts again with its next tick, and the watchdog keeps running.
     pub(crate) fn kill_sbd(&mut self, node: NodeId) {
         let Some(guard) = self.host(node).sbd.guard.take() else { return };
@@ -137,6 +143,10 @@ impl World {
             self.causes.excuse_lost_quorum(node, self.hosts.len());
         }
         self.count_fencing(node);
+        if self.setting.fencing == Fencing::SbdDisk && !self.host(node).sbd.has_mail {
+            // the other nodes know nothing of this reset, and must still fence the node
+            self.causes.note_fault();
+        }
         self.reset(node, "sbd");
     }
 }

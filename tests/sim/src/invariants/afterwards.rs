@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use crmd::core::Now;
 use crmd::core::interface::Duty;
+use crmd::core::waiting::Waiting;
 use model::{NodeId, ResourceId};
 use node::core::NodeCore;
 
@@ -64,6 +65,14 @@ pub(crate) fn check(
     let Some((_, leader)) = cores.iter().find(|(id, _)| id == dc) else { return Ok(()) };
     if !leader.controller().is_idle() {
         return Err(format!("the DC is not idle; it waits for: {:?}", leader.waiting(now(*dc))));
+    }
+    if leader
+        .controller()
+        .waiting(now(*dc))
+        .iter()
+        .any(|why| matches!(why, Waiting::PlanFailed { .. }))
+    {
+        return Err("the last plan has failed".to_owned());
     }
     check_resources(hosts)?;
     for (id, core) in &cores {

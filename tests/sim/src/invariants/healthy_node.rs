@@ -13,6 +13,8 @@
 //!   nodes, they touch all.
 //! - Each further fault, on any node, permits one more fencing of a touched node. It may have
 //!   destroyed the confirmation of the first one.
+//! - A reset that no living node has ordered is such a further fault: that by a watchdog beside shared
+//!   disks, and that by a device whose agent's host is gone.
 
 use std::collections::{BTreeMap, BTreeSet};
 

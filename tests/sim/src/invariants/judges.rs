@@ -6,6 +6,8 @@
 //! Exemptions:
 //! - Views of a pair are not checked. Each node has quorum alone there, so a node that wakes may have a
 //!   view of its own until the two merge.
+//! - Nor is a view that follows one of two members: neither of them can tell whose fault it is.
+//! - A view takes nothing from a node that has no quorum anyway. That node must still not be fenced.
 //! - A view that is replaced before the loop takes it is not checked. A node that wakes passes through
 //!   such views while it reads old heartbeats.
 
