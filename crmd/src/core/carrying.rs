@@ -26,7 +26,7 @@ use super::interface::{Duty, Effect, Now};
 use super::journal::What;
 use super::left_running::base_id;
 use super::planning::describe;
-use super::runner::{Began, Limits, Progress};
+use super::runner::{ABORT_ALL, Began, Limits, Progress};
 use super::state::{MemberState, Transition, Urgency};
 use super::status::StatusChange;
 use super::task::Task;
@@ -67,6 +67,11 @@ impl Controller {
         let Some(mut transition) = self.transition.take() else { return };
         let limits = self.limits(&transition);
         let (number, plan) = (transition.number, transition.plan);
+        let holds_starts = self.awaits_unplanned_stops(&mut transition);
+        let is_held = |action: &GraphAction| {
+            use AgentAction::{Promote, Start};
+            holds_starts && matches!(action.task, Task::Agent(Start | Promote))
+        };
         let early_results = &mut transition.early_results;
         // the scheduler orders no shutdown and no promotion after probes, so the probes are sent first
         let mut has_postponed = false;
@@ -78,6 +83,9 @@ impl Controller {
             !restarted.is_empty() && matches!(action.task, Task::Agent(Stop | Demote | MigrateTo))
         };
         transition.runner.fire_all(&limits, |action| {
+            if is_held(action) {
+                return Began::NotYet;
+            }
             if matches!(action.task, Task::Shutdown | Task::Agent(AgentAction::Promote))
                 || may_be_needless(action)
             {
@@ -96,7 +104,10 @@ impl Controller {
                     && resource.is_some_and(|id| left_promoted.contains(id))
             };
             transition.runner.fire_all(&limits, |action| {
-                if (is_probing && may_be_needless(action)) || awaits_probe(action) {
+                if is_held(action)
+                    || (is_probing && may_be_needless(action))
+                    || awaits_probe(action)
+                {
                     return Began::NotYet;
                 }
                 self.begin(now, number, action, early_results, status, out)
@@ -134,6 +145,20 @@ impl Controller {
         if let Some(reason) = transition.follow_up {
             self.want_plan(now, Urgency::Soon, reason);
         }
+    }
+
+    /// Returns `true` if nothing may be started, because a stop or demotion is missing from the plan. Aborts the
+    /// plan once such an operation has ended or its node has stopped answering.
+    fn awaits_unplanned_stops(&self, transition: &mut Transition) -> bool {
+        let is_over = |key: &OperationKey| {
+            !self.in_flight.contains_key(key) || !self.members.answers(key.node)
+        };
+        if transition.runner.aborted().is_none() && transition.unplanned_stops.iter().any(is_over) {
+            let reason = "a stop or demotion ended after its plan";
+            transition.runner.abort(ABORT_ALL, reason);
+            transition.follow_up = Some(reason.to_owned());
+        }
+        !transition.unplanned_stops.is_empty()
     }
 
     /// Returns `true` if a probe is under way on one of `nodes`.

@@ -170,7 +170,9 @@ impl Controller {
         Self::journal(now, What::Plan { plan, reasons: asked.reasons, actions }, out);
         self.unbind_operations();
         let number = self.planning.begin_transition();
-        self.transition = Some(Transition::new(plan, number, graph, asked.early_results));
+        let in_flight = self.in_flight.keys().filter(|key| self.members.answers(key.node));
+        self.transition =
+            Some(Transition::new(plan, number, graph, asked.early_results, in_flight));
         self.withdraw_unwanted(out);
         self.forget_needless_fencings(out);
         self.note_quarantine_probes();

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::AgentAction;
+
 use crate::core::graph::TransitionGraph;
 use crate::core::in_flight::{OperationKey, planned_operations};
 use crate::core::runner::Runner;
@@ -18,17 +20,28 @@ pub(in crate::core) struct Transition {
     pub(in crate::core) planned: BTreeSet<OperationKey>,
     /// Why another plan is needed when this one is over.
     pub(in crate::core) follow_up: Option<String>,
+    /// Stops and demotions of earlier plans that this one does not contain. The scheduler takes their resources for
+    /// active, so it may have planned to start what depends on them.
+    pub(in crate::core) unplanned_stops: Vec<OperationKey>,
 }
 
 impl Transition {
-    pub(in crate::core) fn new(
+    /// Begins a plan while the operations `in_flight` of earlier ones are under way.
+    pub(in crate::core) fn new<'a>(
         plan: u64,
         number: u64,
         graph: TransitionGraph,
         early_results: BTreeMap<OperationKey, bool>,
+        in_flight: impl Iterator<Item = &'a OperationKey>,
     ) -> Self {
         let planned = planned_operations(&graph);
-        Self { plan, number, runner: Runner::new(graph), early_results, planned, follow_up: None }
+        let is_unplanned_stop = |key: &&OperationKey| {
+            (key.is(&AgentAction::Stop) || key.is(&AgentAction::Demote)) && !planned.contains(key)
+        };
+        let mut unplanned_stops: Vec<_> = in_flight.filter(is_unplanned_stop).cloned().collect();
+        unplanned_stops.extend(early_results.keys().filter(is_unplanned_stop).cloned());
+        let runner = Runner::new(graph);
+        Self { plan, number, runner, early_results, planned, follow_up: None, unplanned_stops }
     }
 
     /// Takes a result of an operation that was under way before this plan, and that an action

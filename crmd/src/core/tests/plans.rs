@@ -613,6 +613,25 @@ fn a_monitor_that_is_cancelled_after_its_plan_leads_to_another_plan() {
 }
 
 #[test]
+fn nothing_starts_during_a_stop_that_the_plan_does_not_contain() {
+    let mut world = World::formed();
+    // The resource is enabled again while it stops, so the second plan takes it for active.
+    let dependent = operation(1, "start", 2, 0, &[]).replace("web", "dependent");
+    let mut plan = |synapses: &str| {
+        world.graphs.push_back(graph(synapses));
+        world.tell(Event::Replan { reason: "test".into() });
+        world.pass(10);
+        world.operations()
+    };
+    let stop = plan(&operation(1, "stop", 2, 0, &[])).remove(0);
+    assert_eq!(plan(&dependent), []);
+    world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
+    world.ends(&stop, 0);
+    world.pass(10);
+    assert_eq!(world.sent(), ["start web on ser2"]);
+}
+
+#[test]
 fn an_unfencing_that_waits_in_a_circle_goes_first() {
     let mut world = World::formed();
     let after_stop =
