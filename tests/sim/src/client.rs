@@ -32,7 +32,19 @@ pub(crate) enum Wish {
     Leave,
 }
 
-/// See the module.
+impl Wish {
+    /// Returns the request that undoes a disturbance.
+    fn reversal(&self) -> Option<Self> {
+        match *self {
+            Self::Standby(node, true) => Some(Self::Standby(node, false)),
+            Self::Enabled(resource, false) => Some(Self::Enabled(resource, true)),
+            Self::Maintenance(true) => Some(Self::Maintenance(false)),
+            _ => None,
+        }
+    }
+}
+
+/// The simulated administrator's requests.
 #[derive(Debug, Default)]
 pub(crate) struct Client {
     asked: u64,
@@ -141,6 +153,11 @@ impl World {
     pub(crate) fn replied(&mut self, node: NodeId, id: ToolId, outcome: &Outcome) {
         let Some((_, wish)) = self.client.open.remove(&id) else { return };
         self.note(|| format!("n{node} answers {wish:?}: {:?} {}", outcome.code, outcome.message));
+        if let Some(reversal) = wish.reversal().filter(|_| self.calm) {
+            // the request was delayed, and may take effect after its reversal
+            self.client.todo.push_back(reversal);
+            self.client.retry_at = self.now + RETRY_MS;
+        }
         if outcome.code != ExitCode::Ok {
             return;
         }
