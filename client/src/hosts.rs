@@ -35,6 +35,12 @@ pub fn known_hosts() -> Result<KnownHosts, String> {
     let text = match std::fs::read_to_string(&path) {
         Ok(text) => text,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => String::new(),
+        Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => {
+            return Err(format!(
+                "Unable to read known-hosts '{}': Permission denied; run commands that reach other hosts as root",
+                path.display()
+            ));
+        }
         Err(error) => {
             return Err(format!("Unable to read known-hosts '{}': {error}", path.display()));
         }

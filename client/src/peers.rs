@@ -46,7 +46,7 @@ pub enum Trouble {
     /// It does not take our token.
     NotAuthorized,
     /// The user may not do this.
-    Forbidden,
+    Forbidden(String),
     /// It is not the host that gave the token, or has a new certificate.
     OtherCertificate,
     /// It says why it did not do it.
@@ -64,7 +64,11 @@ impl Trouble {
             Self::NotAuthorized => format!(
                 "Unable to authenticate to {name} (HTTP error: 401), try running 'pcs host auth {name}'"
             ),
-            Self::Forbidden => format!("{name}: Permission denied (HTTP error: 403)"),
+            Self::Forbidden(reply) => {
+                // older versions and the original pcsd give no reason
+                let reason = reply.strip_prefix("Permission denied").unwrap_or_default();
+                format!("{name}: Permission denied (HTTP error: 403){}", reason.trim_end())
+            }
             Self::OtherCertificate => format!(
                 "The certificate of {name} is not the one it had at 'pcs host auth': if its pcsd \
                  was set up anew, run 'pcs host auth {name}' again, otherwise somebody else \
@@ -307,7 +311,7 @@ where
     match status {
         200 => Ok(body),
         401 => Err(Trouble::NotAuthorized),
-        403 => Err(Trouble::Forbidden),
+        403 => Err(Trouble::Forbidden(body)),
         _ => Err(Trouble::Refused(body)),
     }
 }

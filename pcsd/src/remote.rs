@@ -153,7 +153,10 @@ impl Remote {
         let failed = |body: String| Reply { status: 500, body };
         let denied = |by: &str| {
             tracing::warn!(user = caller.user, from = %source, name, "not permitted by {by}");
-            Reply { status: 403, body: "Permission denied".to_owned() }
+            Reply {
+                status: 403,
+                body: format!("Permission denied: user '{}' is not permitted by {by}", caller.user),
+            }
         };
         let may = permissions::may(&self.paths.pcsd_settings(), &caller, request.right());
         if !may.map_err(|error| failed(model::with_causes(&error)))? {

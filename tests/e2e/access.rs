@@ -94,7 +94,12 @@ fn access_lists(world: &World, dc: usize, other: usize) -> Told {
     world.says(other, &ask("root", "cluster_status_plaintext"), &["payroll"])?;
     world.says(other, &ask("bob", "cluster_status_plaintext"), &["400 Bad Request", "`bob`"])?;
     world.says(other, &ask("anna", "repetitions?resource=vault"), &["200 OK"])?;
-    world.says(other, &ask("anna", "open_disks"), &["403"])?;
+    world.says(other, &ask("anna", "open_disks"), &["403", "not permitted by the access lists"])?;
+    world.refuses(
+        other,
+        "systole as-user anna /proc/self/exe pcs cluster stop --all",
+        &["as root"],
+    )?;
     let remove = format!("'remove_nodes_from_cib?data_json=%5B%22{}%22%5D'", world.name(dc));
     world.says(other, &ask("anna", &remove), &["400 Bad Request", "`anna`"])?;
 

@@ -142,8 +142,8 @@ pub(crate) fn send(context: &Context, peers: &[RemoteHost], document: &mut Docum
     let limit = hosts::request_timeout(context);
     progress("Sending updated corosync.conf to nodes...");
     let fields = vec![("corosync_conf", text)];
-    let failure = "Unable to set corosync config on all nodes; those named above have the new \
-                   one, the same command can be run again when the others answer";
+    let failure = "Unable to set corosync config on all nodes; only nodes that say 'Succeeded' \
+                   have the new one, and the same command can be run again";
     each(peers, Request::SetCorosyncConf, &fields, limit, "Succeeded", failure)?;
     let mut errors: Vec<String> = Vec::new();
     let nothing = |_: &RemoteHost| Fields::new();

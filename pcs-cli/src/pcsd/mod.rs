@@ -97,7 +97,7 @@ pub(crate) fn status_lines(names: &[String]) -> Cli<Vec<(String, &'static str)>>
     hosts::run(ask_all(&peers, Request::CheckAuth, nothing, STATUS_TIMEOUT, |name, answer| {
         let state = match answer {
             Ok(_) => "Online",
-            Err(Trouble::NotAuthorized | Trouble::Forbidden | Trouble::OtherCertificate) => {
+            Err(Trouble::NotAuthorized | Trouble::Forbidden(_) | Trouble::OtherCertificate) => {
                 "Unable to authenticate"
             }
             Err(Trouble::Unreachable(_) | Trouble::TimedOut(_) | Trouble::Refused(_)) => "Offline",
