@@ -1,9 +1,21 @@
-//! The program `systole`, whatever name it is called by.
+//! The program `systole`. Under the name of a tool, or with that name as its first argument, it is that tool.
 
+mod command;
+mod compatible;
+mod links;
+mod manual;
+
+use std::ffi::OsString;
+use std::path::Path;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    let mut words = std::env::args_os();
-    let called = words.next().unwrap_or_default();
-    systole::run(&called, words.collect())
+    model::version::set(env!("SYSTOLE_VERSION"));
+    let mut words: Vec<OsString> = std::env::args_os().collect();
+    let called = words.first().and_then(|path| Path::new(path).file_name()).map(OsString::from);
+    match called.filter(|name| compatible::is_link_name(name)) {
+        Some(name) => words[0] = name,
+        None => drop(words.drain(..words.len().min(1))),
+    }
+    compatible::run(&words).unwrap_or_else(|| command::run(words))
 }

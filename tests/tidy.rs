@@ -17,7 +17,7 @@ const LAYERS: &[&[&str]] = &[
     &["pcs"],
     &["client"],
     &["pcs-cli", "tools", "pcsd", "node", "lab"],
-    &["sim", "ladder", "parsers"],
+    &["sim", "ladder", "parsers", "trials"],
     &["systole"],
 ];
 
@@ -105,7 +105,7 @@ fn dependencies_of(manifest: &str) -> Vec<String> {
 fn directory_of(name: &str) -> PathBuf {
     match name {
         "systole" => root(),
-        "sim" | "ladder" | "parsers" => root().join("tests").join(name),
+        "sim" | "ladder" | "parsers" | "trials" => root().join("tests").join(name),
         name => root().join(name),
     }
 }
@@ -432,7 +432,7 @@ const ONE_HOME: &[(&str, &[&str])] = &[
             "status/src/event_files.rs",
             "lrmd/src/shell.rs",
             "lrmd/src/kept.rs",
-            "lab/src/kernels/mod.rs",
+            "node/src/shell/move_over.rs",
         ],
     ),
 ];

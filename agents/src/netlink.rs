@@ -2,18 +2,15 @@
 
 use std::io;
 use std::net::IpAddr;
-use std::os::fd::AsRawFd as _;
 
-use netlink_packet_core::{
-    NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REQUEST, NetlinkMessage, NetlinkPayload,
-};
+use exec::netlink::{Protocol, Socket};
+use netlink_packet_core::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL};
 pub(crate) use netlink_packet_route::address::AddressFlags;
 use netlink_packet_route::address::{AddressAttribute, AddressMessage, AddressScope, CacheInfo};
 pub(crate) use netlink_packet_route::link::InfoKind;
 use netlink_packet_route::link::{LinkAttribute, LinkFlags, LinkInfo, LinkMessage};
 use netlink_packet_route::{AddressFamily, RouteNetlinkMessage};
 use nix::errno::Errno;
-use nix::sys::socket::{self, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType};
 
 /// An address as the kernel is to have it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -109,28 +106,11 @@ pub(crate) fn load_tunnel(name: &str, kind: InfoKind) -> io::Result<()> {
 }
 
 fn ask(message: RouteNetlinkMessage, flags: u16) -> io::Result<()> {
-    let mut message = NetlinkMessage::from(message);
-    message.header.flags = flags | NLM_F_REQUEST | NLM_F_ACK;
-    message.finalize();
-    let mut bytes = vec![0; message.buffer_len()];
-    message.serialize(&mut bytes);
-    let (family, protocol) = (socket::AddressFamily::Netlink, SockProtocol::NetlinkRoute);
-    let kernel = socket::socket(family, SockType::Raw, SockFlag::SOCK_CLOEXEC, protocol)?;
-    socket::sendto(kernel.as_raw_fd(), &bytes, &NetlinkAddr::new(0, 0), MsgFlags::empty())?;
-    let mut answer = vec![0; 8192];
-    let length = socket::recv(kernel.as_raw_fd(), &mut answer, MsgFlags::empty())?;
-    read_answer(&answer[..length])
-}
-
-fn read_answer(answer: &[u8]) -> io::Result<()> {
-    let strange = |why: String| io::Error::new(io::ErrorKind::InvalidData, why);
-    let message = NetlinkMessage::<RouteNetlinkMessage>::deserialize(answer)
-        .map_err(|error| strange(format!("the kernel's answer cannot be read: {error}")))?;
-    match message.payload {
-        NetlinkPayload::Error(error) if error.code.is_some() => Err(error.to_io()),
-        NetlinkPayload::Error(_) => Ok(()),
-        other => Err(strange(format!("the kernel answers {other:?}"))),
-    }
+    Socket::open(Protocol::NetlinkRoute)?.request(
+        message,
+        flags | NLM_F_ACK,
+        drop::<RouteNetlinkMessage>,
+    )
 }
 
 #[cfg(test)]
@@ -138,19 +118,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_answer_is_success_or_the_systems_error() {
-        // length, kind 2 (error), flags, sequence, port, the error's number, the question's header
-        let answer = |errno: i32| {
-            let mut bytes = 36_u32.to_ne_bytes().to_vec();
-            bytes.extend([2_u16.to_ne_bytes(), 0_u16.to_ne_bytes()].concat());
-            bytes.extend([0; 8]);
-            bytes.extend(errno.to_ne_bytes());
-            bytes.extend([0; 16]);
-            read_answer(&bytes)
-        };
-        assert!(answer(0).is_ok());
-        assert_eq!(answer(-1).unwrap_err().raw_os_error(), Some(1));
-        assert!(read_answer(&[1, 2, 3]).is_err());
+    fn an_error_of_the_kernel_is_returned() {
+        let mut link = LinkMessage::default();
+        link.header.index = i32::MAX.unsigned_abs();
+        let error = ask(RouteNetlinkMessage::GetLink(link), 0).unwrap_err();
+        assert_eq!(error.raw_os_error(), Some(Errno::ENODEV as i32));
     }
 
     #[test]

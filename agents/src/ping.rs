@@ -9,7 +9,15 @@ use crate::state::State;
 
 /// ocf:pacemaker:ping.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
-    let state = State::of(call, "pidfile", "/run/ping", "");
+    let own = State::of(call, "pidfile", "/run/ping", "");
+    // Pacemaker's agent names the file of an anonymous clone after the attribute, and may have started this one.
+    let inherited = State::at(format!("/run/ping-{}", attribute(call)));
+    let is_inherited = call.parameter("pidfile").is_none()
+        && !own.exists()
+        && inherited.exists()
+        && call.parameter("CRM_meta_clone").is_some()
+        && !call.is_true("CRM_meta_globally_unique");
+    let state = if is_inherited { inherited } else { own };
     match call.action.as_str() {
         "start" => {
             state.check()?;

@@ -32,6 +32,10 @@ impl State {
         Self { path }
     }
 
+    pub(crate) fn at(path: impl Into<PathBuf>) -> Self {
+        Self { path: path.into() }
+    }
+
     /// Returns the state files beside this one whose names begin alike.
     pub(crate) fn others(&self, prefix: &str) -> Vec<Self> {
         let directory = self.path.parent().unwrap_or(Path::new("/"));

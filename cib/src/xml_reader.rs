@@ -1,9 +1,13 @@
-//! Text to tree: one pass over the bytes, straight into the elements.
+//! Text to tree, with quick-xml's borrowing reader.
 //!
-//! Reading is most of what a command on a large document costs, and a general reader, which hands
-//! out events and attributes one by one, took twice as long.
+//! quick-xml finds the tags and attributes. It leaves names, limits and nesting to its caller, so they are checked
+//! here, with the place of each error.
 
 use std::borrow::Cow;
+
+use quick_xml::errors::{Error, SyntaxError};
+use quick_xml::events::attributes::{AttrError, Attributes as RawAttributes};
+use quick_xml::events::{BytesStart, Event};
 
 use crate::attributes::Attributes;
 use crate::name::Name;
@@ -34,19 +38,21 @@ const ATTRIBUTES_MAX: usize = 1000;
 /// # Errors
 /// The first thing that is not well-formed, with its place.
 pub fn parse(text: &str) -> Result<Element, ParseError> {
-    let mut reader = Reader {
+    let mut builder = Builder {
         text,
-        at: if text.starts_with(BYTE_ORDER_MARK) { BYTE_ORDER_MARK.len_utf8() } else { 0 },
         line_at: (0, 1),
         open: Vec::new(),
         content: Vec::new(),
         root: None,
         attributes: Attributes::default(),
     };
-    reader.document().map_err(|Wrong { at, reason }| place(text, at, reason))
+    builder.document().map_err(|Wrong { at, reason }| place(text, at, reason))
 }
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
+
+/// The white space of XML.
+const SPACE: [char; 4] = [' ', '\t', '\n', '\r'];
 
 /// What is wrong at a byte of the text.
 struct Wrong {
@@ -54,13 +60,20 @@ struct Wrong {
     reason: String,
 }
 
+impl Wrong {
+    /// Turns a place in a part of the text into one in the whole text.
+    fn after(self, begin: usize) -> Self {
+        Self { at: begin + self.at, ..self }
+    }
+}
+
 fn wrong<T>(at: usize, reason: impl Into<String>) -> Result<T, Wrong> {
     Err(Wrong { at, reason: reason.into() })
 }
 
 fn place(text: &str, at: usize, reason: String) -> ParseError {
-    // all that is looked for is ASCII, so that every place is one of characters too
-    let before = &text[..at];
+    // Each place is next to an ASCII character, so it is a boundary of characters.
+    let before = text.get(..at).unwrap_or(text);
     let last = before.rsplit('\n').next().unwrap_or_default();
     let count = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
     ParseError {
@@ -70,10 +83,9 @@ fn place(text: &str, at: usize, reason: String) -> ParseError {
     }
 }
 
-struct Reader<'a> {
+/// Builds the tree from the reader's events.
+struct Builder<'a> {
     text: &'a str,
-    /// The byte to be read next.
-    at: usize,
     /// A byte offset and its line, so that lines are counted once.
     line_at: (usize, u32),
     /// The elements whose end was not read yet, the outermost first.
@@ -94,157 +106,152 @@ struct Open<'a> {
     begin: usize,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> Builder<'a> {
     fn document(&mut self) -> Result<Element, Wrong> {
+        let text = self.text;
+        let mut reader = quick_xml::Reader::from_str(text);
+        let config = reader.config_mut();
+        config.trim_text_start = true;
+        // These are checked here, for messages that name the other tag and the remedy.
+        config.check_end_names = false;
+        config.allow_unmatched_ends = true;
+        config.allow_dangling_amp = true;
+        // Where the last markup has ended, and whether the text after it has been taken.
+        let mut after =
+            if text.starts_with(BYTE_ORDER_MARK) { BYTE_ORDER_MARK.len_utf8() } else { 0 };
+        let mut has_text = false;
         loop {
-            self.characters()?;
-            let tag = self.at;
-            match self.bytes() {
-                [] => break,
-                [b'<', b'/', ..] => self.end_tag()?,
-                [b'<', b'!', ..] => self.declaration()?,
-                [b'<', b'?', ..] => self.skip_past(tag, "<?", "?>").map(drop)?,
-                _ => self.start_tag()?,
+            let event = reader.read_event();
+            let end = text.len() - reader.get_ref().len();
+            match event {
+                Ok(Event::Start(tag)) => self.start_tag(&tag, end - ">".len(), false)?,
+                Ok(Event::Empty(tag)) => self.start_tag(&tag, end - "/>".len(), true)?,
+                Ok(Event::End(tag)) => self.end_tag(&tag, after)?,
+                Ok(Event::Text(_) | Event::GeneralRef(_)) => {
+                    if !std::mem::replace(&mut has_text, true) {
+                        self.characters(after)?;
+                    }
+                    continue;
+                }
+                Ok(Event::CData(data)) if !data.trim().is_empty() => {
+                    self.append_text(&data, self.markup_after(after))?;
+                }
+                Ok(Event::Comment(comment)) if !self.open.is_empty() => {
+                    self.content.push(Content::Comment((*comment).into()));
+                }
+                Ok(Event::DocType(_)) if !self.open.is_empty() => {
+                    return wrong(self.markup_after(after), "`<!DOCTYPE` is inside an element");
+                }
+                Ok(
+                    Event::CData(_)
+                    | Event::Comment(_)
+                    | Event::DocType(_)
+                    | Event::Decl(_)
+                    | Event::PI(_),
+                ) => {}
+                Ok(Event::Eof) => break,
+                Err(error) => return Err(self.explain(&error, self.markup_after(after))),
             }
+            (after, has_text) = (end, false);
         }
         if let Some(Open { name, element, .. }) = self.open.last() {
-            return wrong(self.at, format!("<{name}> of line {} is never closed", element.line()));
+            return wrong(
+                text.len(),
+                format!("<{name}> of line {} is never closed", element.line()),
+            );
         }
-        self.root.take().map_or_else(|| wrong(self.at, "there is no element"), Ok)
+        self.root.take().map_or_else(|| wrong(text.len(), "there is no element"), Ok)
     }
 
-    fn rest(&self) -> &'a str {
-        &self.text[self.at..]
+    /// Returns where the next markup begins, or the end of the text.
+    fn markup_after(&self, from: usize) -> usize {
+        self.text[from..].find('<').map_or(self.text.len(), |length| from + length)
     }
 
-    fn bytes(&self) -> &'a [u8] {
-        &self.text.as_bytes()[self.at..]
-    }
-
-    fn peek(&self) -> Option<u8> {
-        self.text.as_bytes().get(self.at).copied()
-    }
-
-    fn skip_space(&mut self) {
-        // (mostly there is none, or one)
-        while self.peek().is_some_and(|byte| is(byte, SPACE)) {
-            self.at += 1;
-        }
-    }
-
-    /// Goes past the end of something that began at `from`; returns what stands between.
-    fn skip_past(&mut self, from: usize, begin: &str, end: &str) -> Result<&'a str, Wrong> {
-        let inside = from + begin.len();
-        let Some(length) = self.text[inside..].find(end) else {
-            return wrong(from, format!("`{begin}` without its `{end}`"));
+    /// Describes an error in the markup that begins at `from`.
+    #[cold]
+    fn explain(&mut self, error: &Error, from: usize) -> Wrong {
+        let rest = &self.text[from..];
+        let unclosed = |begin: &str, end: &str| format!("`{begin}` without its `{end}`");
+        let reason = match error {
+            Error::Syntax(SyntaxError::UnclosedPI | SyntaxError::UnclosedXmlDecl) => {
+                unclosed("<?", "?>")
+            }
+            Error::Syntax(SyntaxError::UnclosedComment) => unclosed("<!--", "-->"),
+            Error::Syntax(SyntaxError::UnclosedCData) => unclosed("<![CDATA[", "]]>"),
+            Error::Syntax(SyntaxError::UnclosedDoctype) => unclosed("<!DOCTYPE", ">"),
+            Error::Syntax(SyntaxError::InvalidBangMarkup) => {
+                "`<!` begins neither a comment nor anything else known here".to_owned()
+            }
+            Error::Syntax(_) if rest.starts_with("</") => {
+                unclosed(&format!("</{}", name_at(&rest[2..])), ">")
+            }
+            Error::Syntax(_) => {
+                // The tag has no end. A bad attribute is the cause if there is one.
+                let tag = rest.get(1..).unwrap_or_default();
+                return match self.read_tag(tag, name_at(tag).len(), from + 1) {
+                    Ok(name) => Wrong {
+                        at: self.text.len(),
+                        reason: format!("the tag <{name} is never closed"),
+                    },
+                    Err(wrong) => wrong,
+                };
+            }
+            other => other.to_string(),
         };
-        self.at = inside + length + end.len();
-        Ok(&self.text[inside..inside + length])
+        Wrong { at: from, reason }
     }
 
-    /// Reads up to the next tag; white space alone between tags is nothing.
-    fn characters(&mut self) -> Result<(), Wrong> {
-        let from = self.at;
-        self.skip_space();
-        if matches!(self.peek(), None | Some(b'<')) {
-            return Ok(());
-        }
-        let length = self.rest().find('<').unwrap_or(self.rest().len());
-        self.at += length;
-        let text = &self.text[from..self.at];
-        if text.trim().is_empty() {
+    /// Takes the text from `from` to the next markup. White space alone between tags is dropped.
+    fn characters(&mut self, from: usize) -> Result<(), Wrong> {
+        let raw = &self.text[from..self.markup_after(from)];
+        if raw.trim().is_empty() {
             return Ok(());
         }
         if self.open.is_empty() {
-            return wrong(from, "there is text outside the element; this is not XML");
+            return self.append_text(raw, from);
         }
-        let text = unescape(text).or_else(|reason| wrong(from, reason))?;
-        self.append_text(&text);
-        Ok(())
+        self.append_text(&unescape(raw).or_else(|reason| wrong(from, reason))?, from)
     }
 
-    fn append_text(&mut self, text: &str) {
-        let Some(parent) = self.open.last() else { return };
+    fn append_text(&mut self, text: &str, at: usize) -> Result<(), Wrong> {
+        let Some(parent) = self.open.last() else {
+            return wrong(at, "there is text outside the element; this is not XML");
+        };
         if let Some(Content::Text(last)) = self.content[parent.begin..].last_mut() {
             *last = format!("{last}{text}").into();
         } else {
             self.content.push(Content::Text(text.into()));
         }
-    }
-
-    /// Reads a comment, characters as they are, or a document type, which is skipped.
-    fn declaration(&mut self) -> Result<(), Wrong> {
-        let from = self.at;
-        if self.rest().starts_with("<!--") {
-            let text = self.skip_past(from, "<!--", "-->")?;
-            if !self.open.is_empty() {
-                self.content.push(Content::Comment(text.into()));
-            }
-        } else if self.rest().starts_with("<![CDATA[") {
-            let text = self.skip_past(from, "<![CDATA[", "]]>")?;
-            if !text.trim().is_empty() {
-                if self.open.is_empty() {
-                    return wrong(from, "there is text outside the element; this is not XML");
-                }
-                self.append_text(text);
-            }
-        } else if self.rest().starts_with("<!DOCTYPE") && self.open.is_empty() {
-            let (mut inside, mut quote) = (0_usize, None);
-            let end = self.bytes().iter().position(|byte| {
-                match (*byte, quote) {
-                    (b'"' | b'\'', None) => quote = Some(*byte),
-                    (byte, Some(open)) if byte == open => quote = None,
-                    (b'<', None) => inside += 1,
-                    (b'>', None) => inside -= 1,
-                    _ => {}
-                }
-                inside == 0
-            });
-            let Some(end) = end else { return wrong(from, "`<!DOCTYPE` without its `>`") };
-            self.at += end + 1;
-        } else {
-            return wrong(from, "`<!` begins neither a comment nor anything else known here");
-        }
         Ok(())
     }
 
-    fn end_tag(&mut self) -> Result<(), Wrong> {
-        let from = self.at;
-        self.at += 2;
-        let name = self.name();
-        self.skip_space();
-        if self.peek() != Some(b'>') {
-            return wrong(from, format!("`</{name}` without its `>`"));
+    /// Takes an end tag, which is the first markup after `after`.
+    fn end_tag(&mut self, name: &str, after: usize) -> Result<(), Wrong> {
+        match self.open.pop() {
+            Some(Open { name: opened, mut element, begin }) if opened == name => {
+                *element.content_mut() = self.content.drain(begin..).collect();
+                self.close(element, after)
+            }
+            open => wrong(
+                self.markup_after(after),
+                match open {
+                    _ if name_at(name) != name => format!("`</{}` without its `>`", name_at(name)),
+                    None => "an end tag without its start".to_owned(),
+                    Some(Open { name: opened, element, .. }) => format!(
+                        "</{name}> where </{opened}> was expected, for the one of line {}",
+                        element.line()
+                    ),
+                },
+            ),
         }
-        self.at += 1;
-        let Some(Open { name: opened, mut element, begin }) = self.open.pop() else {
-            return wrong(from, "an end tag without its start");
-        };
-        if opened != name {
-            let line = element.line();
-            return wrong(
-                from,
-                format!("</{name}> where </{opened}> was expected, for the one of line {line}"),
-            );
-        }
-        *element.content_mut() = self.content.drain(begin..).collect();
-        self.close(element, from)
     }
 
-    fn name(&mut self) -> &'a str {
-        let from = self.at;
-        self.at += length_of_name(self.bytes());
-        &self.text[from..self.at]
-    }
-
-    fn start_tag(&mut self) -> Result<(), Wrong> {
-        let from = self.at;
-        self.at += 1;
-        let name = self.name();
-        if !begins_name(name) {
-            return wrong(from, "`<` begins no tag; as a character it is written `&lt;`");
-        }
-        let is_empty = self.attributes(name)?;
+    /// Takes a start tag whose name and attributes end at `end`.
+    fn start_tag(&mut self, tag: &BytesStart<'_>, end: usize, is_empty: bool) -> Result<(), Wrong> {
+        let begin = end - tag.len();
+        let name = self.read_tag(&self.text[begin..end], tag.name().as_ref().len(), begin)?;
+        let from = begin - "<".len();
         let line = self.line(from);
         let element = Element::read(Name::from(name), self.attributes.take_copy(), line);
         if is_empty {
@@ -257,35 +264,41 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Reads attributes and the end of the tag; tells whether the element ends there as well.
-    fn attributes(&mut self, element: &str) -> Result<bool, Wrong> {
-        // one bit for each known name that was read
+    /// Collects the attributes of the tag that begins at the byte `begin`, and returns its name.
+    fn read_tag(
+        &mut self,
+        tag: &'a str,
+        name_length: usize,
+        begin: usize,
+    ) -> Result<&'a str, Wrong> {
+        let element = name_at(&tag[..name_length]);
+        if element.is_empty() {
+            return wrong(begin - 1, "`<` begins no tag; as a character it is written `&lt;`");
+        }
+        if element.len() < name_length {
+            return wrong(
+                begin + element.len(),
+                format!("neither an attribute nor the end of <{element}"),
+            );
+        }
+        let is_plain = is_plain(tag);
+        // One bit for each known name that was read; quick-xml's own check compares all pairs.
         let mut seen = [0_u64; 4];
         let mut others = 0;
-        loop {
-            let space = self.at;
-            self.skip_space();
-            match self.bytes() {
-                [b'>', ..] => {
-                    self.at += 1;
-                    return Ok(false);
-                }
-                [b'/', b'>', ..] => {
-                    self.at += 2;
-                    return Ok(true);
-                }
-                [] => return wrong(self.at, format!("the tag <{element} is never closed")),
-                [_, ..] => {}
-            }
-            let from = self.at;
-            let name = self.name();
-            if !begins_name(name) {
+        let mut previous_end = name_length;
+        for attribute in RawAttributes::new(tag, name_length).with_checks(false) {
+            let attribute =
+                attribute.map_err(|error| bad_attribute(&error, tag, previous_end).after(begin))?;
+            let (name, raw) = (attribute.key.into_inner(), &*attribute.value);
+            let (name_at_byte, value_at_byte) = (offset(tag, name), offset(tag, raw));
+            let from = begin + name_at_byte;
+            let place = Name::place(name);
+            if place.is_none() && name_at(name) != name {
                 return wrong(from, format!("neither an attribute nor the end of <{element}"));
             }
-            if space == from {
+            if name_at_byte == previous_end {
                 return wrong(from, format!("`{name}` begins without a space before it"));
             }
-            let place = Name::place(name);
             let again = match place {
                 Some(place) => {
                     let (word, bit) = (usize::from(place / 64), 1 << (place % 64));
@@ -293,71 +306,43 @@ impl<'a> Reader<'a> {
                     seen[word] |= bit;
                     again
                 }
+                None if others == ATTRIBUTES_MAX => {
+                    return wrong(
+                        from,
+                        format!("<{element} has more than {ATTRIBUTES_MAX} attributes"),
+                    );
+                }
                 None => {
                     others += 1;
-                    if others > ATTRIBUTES_MAX {
-                        let reason =
-                            format!("<{element} has more than {ATTRIBUTES_MAX} attributes");
-                        return wrong(from, reason);
-                    }
                     self.attributes.get(name).is_some()
                 }
             };
             if again {
                 return wrong(from, format!("<{element} has `{name}` twice"));
             }
-            let value = self.value(name)?;
-            self.attributes.push_placed(place, name, &value);
-        }
-    }
-
-    fn value(&mut self, name: &str) -> Result<Cow<'a, str>, Wrong> {
-        self.skip_space();
-        if self.peek() != Some(b'=') {
-            return wrong(self.at, format!("`{name}` has no value; write {name}=\"…\""));
-        }
-        self.at += 1;
-        self.skip_space();
-        let Some(quote @ (b'"' | b'\'')) = self.peek() else {
-            return wrong(self.at, format!("the value of `{name}` is not in quotes"));
-        };
-        self.at += 1;
-        let from = self.at;
-        let mut is_plain = true;
-        loop {
-            self.at += length_of_plain(self.bytes());
-            match self.peek() {
-                Some(byte) if byte == quote => break,
-                None => return wrong(from, format!("the value of `{name}` never ends")),
-                Some(b'<') => {
-                    return wrong(
-                        self.at,
-                        format!(
-                            "`<` in the value of `{name}` is written `&lt;`, or the value never ends"
-                        ),
-                    );
-                }
-                Some(byte) => is_plain &= matches!(byte, b'"' | b'\''),
+            if is_plain {
+                self.attributes.push_placed(place, name, raw);
+            } else {
+                let value =
+                    normalized(name, raw).map_err(|wrong| wrong.after(begin + value_at_byte))?;
+                self.attributes.push_placed(place, name, &value);
             }
-            self.at += 1;
+            previous_end = value_at_byte + raw.len() + "\"".len();
         }
-        let raw = &self.text[from..self.at];
-        self.at += 1;
-        if is_plain {
-            return Ok(Cow::Borrowed(raw));
-        }
-        // white space becomes spaces, as XML 1.0 §3.3.3 says
-        let spaced = raw.replace("\r\n", " ").replace(['\n', '\t', '\r'], " ");
-        unescape(&spaced).map(|text| Cow::Owned(text.into_owned())).or_else(|e| wrong(from, e))
+        Ok(element)
     }
 
+    /// Adds a finished element to its parent. Its last tag is the first markup after `at`.
     fn close(&mut self, element: Element, at: usize) -> Result<(), Wrong> {
         if !self.open.is_empty() {
             self.content.push(element.into());
         } else if self.root.is_none() {
             self.root = Some(element);
         } else {
-            return wrong(at, "there is more than one element outside all others");
+            return wrong(
+                self.markup_after(at),
+                "there is more than one element outside all others",
+            );
         }
         Ok(())
     }
@@ -372,67 +357,67 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// White space between words.
-const SPACE: u8 = 1;
-/// What names are made of.
-const NAME: u8 = 2;
+/// Returns where a slice of `whole` begins.
+fn offset(whole: &str, part: &str) -> usize {
+    part.as_ptr().addr() - whole.as_ptr().addr()
+}
 
-/// The kinds each byte is of.
-const CLASSES: [u8; 256] = {
-    let mut classes = [0; 256];
-    let mut byte = 0_u8;
-    loop {
-        let mut class = 0;
-        if matches!(byte, b' ' | b'\t' | b'\n' | b'\r') {
-            class |= SPACE;
-        }
-        if byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b':' | 0x80..) {
-            class |= NAME;
-        }
-        classes[byte as usize] = class;
-        if byte == u8::MAX {
-            break classes;
-        }
-        byte += 1;
+/// Returns the name at the beginning of a text, which is empty if there is none.
+fn name_at(text: &str) -> &str {
+    let is_start = |byte: u8| byte.is_ascii_alphabetic() || matches!(byte, b'_' | b':' | 0x80..);
+    let is_inside =
+        |byte: u8| is_start(byte) || byte.is_ascii_digit() || matches!(byte, b'-' | b'.');
+    if !text.bytes().next().is_some_and(is_start) {
+        return "";
     }
-};
-
-fn is(byte: u8, class: u8) -> bool {
-    CLASSES[usize::from(byte)] & class != 0
+    &text[..text.bytes().position(|byte| !is_inside(byte)).unwrap_or(text.len())]
 }
 
-/// How many bytes of a name there are before the first other one. (On its own, since the reader
-/// around it would leave it no registers.)
-#[inline(never)]
-fn length_of_name(bytes: &[u8]) -> usize {
-    bytes.iter().position(|byte| !is(*byte, NAME)).unwrap_or(bytes.len())
+/// Returns `true` if all values in a tag can be taken as they stand.
+fn is_plain(tag: &str) -> bool {
+    // No early exit, so that the compiler uses vector instructions.
+    !tag.bytes().fold(false, |found, byte| found | (byte < b' ') | (byte == b'&') | (byte == b'<'))
 }
 
-/// How many bytes there are before the first that does not stand for itself in a value: a control
-/// character, a quote, `&` or `<`.
-#[inline(never)]
-fn length_of_plain(bytes: &[u8]) -> usize {
-    // a word at a time: each test leaves the highest bit of the bytes it holds for, and what else
-    // it leaves, by the borrow, is behind the first of them
-    const ONES: u64 = u64::from_ne_bytes([1; 8]);
-    const HIGHEST: u64 = u64::from_ne_bytes([0x80; 8]);
-    let below = |word: u64, byte: u8| word.wrapping_sub(ONES * u64::from(byte)) & !word;
-    let is = |word: u64, byte: u8| below(word ^ (ONES * u64::from(byte)), 1);
-    let (words, rest) = bytes.as_chunks::<8>();
-    for (at, word) in words.iter().enumerate() {
-        let word = u64::from_le_bytes(*word);
-        // `&` and `'` differ in the lowest bit
-        let special = below(word, b' ') | is(word, b'"') | is(word | ONES, b'\'') | is(word, b'<');
-        if special & HIGHEST != 0 {
-            return at * 8 + (special & HIGHEST).trailing_zeros() as usize / 8;
+/// Resolves the references in a value, and turns its white space into spaces (XML 1.0, 3.3.3).
+fn normalized(name: &str, raw: &str) -> Result<String, Wrong> {
+    refuse_tag_in_value(name, raw)?;
+    let spaced = raw.replace("\r\n", " ").replace(['\n', '\t', '\r'], " ");
+    unescape(&spaced).map(Cow::into_owned).or_else(|reason| wrong(0, reason))
+}
+
+fn refuse_tag_in_value(name: &str, raw: &str) -> Result<(), Wrong> {
+    raw.find('<').map_or(Ok(()), |at| {
+        wrong(
+            at,
+            format!("`<` in the value of `{name}` is written `&lt;`, or the value never ends"),
+        )
+    })
+}
+
+/// Describes an error in the attribute that follows the byte `after` of a tag.
+#[cold]
+fn bad_attribute(error: &AttrError, tag: &str, after: usize) -> Wrong {
+    let rest = tag[after..].trim_start_matches(SPACE);
+    let (from, name) = (offset(tag, rest), name_at(rest));
+    let (at, reason) = match *error {
+        AttrError::ExpectedEq(_) if !name.is_empty() => {
+            let next = rest[name.len()..].trim_start_matches(SPACE);
+            (offset(tag, next), format!("`{name}` has no value; write {name}=\"…\""))
         }
-    }
-    let special = |byte: &u8| *byte < b' ' || matches!(byte, b'"' | b'&' | b'\'' | b'<');
-    bytes.len() - rest.len() + rest.iter().position(special).unwrap_or(rest.len())
-}
-
-fn begins_name(name: &str) -> bool {
-    name.bytes().next().is_some_and(|b| !b.is_ascii_digit() && !matches!(b, b'-' | b'.'))
+        AttrError::ExpectedValue(at) | AttrError::UnquotedValue(at) if !name.is_empty() => {
+            (at, format!("the value of `{name}` is not in quotes"))
+        }
+        AttrError::ExpectedQuote(_, quote) if !name.is_empty() => {
+            let value = rest.rsplit(char::from(quote)).next().unwrap_or(rest);
+            if let Err(wrong) = refuse_tag_in_value(name, value) {
+                return wrong.after(offset(tag, value));
+            }
+            (offset(tag, value), format!("the value of `{name}` never ends"))
+        }
+        _ => (from, format!("neither an attribute nor the end of <{}", name_at(tag))),
+    };
+    Wrong { at, reason }
 }
 
 /// Counts line ends, in strides that fit a register and whose sum fits a byte.
@@ -446,6 +431,8 @@ fn newlines(bytes: &[u8]) -> usize {
 }
 
 /// Resolves the five entities of XML and character references.
+///
+/// quick-xml's function refuses `&#0;`, which a stored document may have: the writer escapes each control character.
 fn unescape(raw: &str) -> Result<Cow<'_, str>, String> {
     if !raw.contains('&') {
         return Ok(Cow::Borrowed(raw));
@@ -458,25 +445,14 @@ fn unescape(raw: &str) -> Result<Cow<'_, str>, String> {
         let end =
             after.find(';').ok_or_else(|| "`&` that begins no entity; write `&amp;`".to_owned())?;
         let name = &after[..end];
-        match name {
-            "amp" => out.push('&'),
-            "lt" => out.push('<'),
-            "gt" => out.push('>'),
-            "quot" => out.push('"'),
-            "apos" => out.push('\''),
-            _ => {
-                let number = name
-                    .strip_prefix("#x")
-                    .map(|hex| u32::from_str_radix(hex, 16))
-                    .or_else(|| name.strip_prefix('#').map(str::parse));
-                match number {
-                    Some(Ok(code)) => out.push(
-                        char::from_u32(code)
-                            .ok_or_else(|| format!("`&{name};` is no character"))?,
-                    ),
-                    _ => return Err(format!("unknown entity `&{name};`")),
-                }
-            }
+        if let Some(text) = quick_xml::escape::resolve_xml_entity(name) {
+            out.push_str(text);
+        } else {
+            let hex = name.strip_prefix("#x").map(|hex| u32::from_str_radix(hex, 16));
+            let Some(Ok(code)) = hex.or_else(|| name.strip_prefix('#').map(str::parse)) else {
+                return Err(format!("unknown entity `&{name};`"));
+            };
+            out.push(char::from_u32(code).ok_or_else(|| format!("`&{name};` is no character"))?);
         }
         rest = &after[end + 1..];
     }
@@ -513,6 +489,12 @@ mod tests {
         check("<a b='1'c='2'/>", 1, 9, "without a space");
         check("<a id='1' id='2'/>", 1, 11, "twice");
         check("<a x='1' x='2'/>", 1, 10, "twice");
+        check("<a b='1>\n<c d='2'/></a>", 2, 1, "`&lt;`");
+        check("<a/b>", 1, 3, "neither an attribute");
+        check("<a b$='1'/>", 1, 4, "neither an attribute");
+        check("<a></a b>", 1, 4, "without its `>`");
+        check("<a>1 < 2</a>", 1, 6, "`&lt;`");
+        check("\u{feff}\n<a><?b</a>", 2, 4, "without its `?>`");
         check("<a =''/>", 1, 4, "neither an attribute");
         check("<a b='&'/>", 1, 7, "&amp;");
         check("<a>&nbsp;</a>", 1, 4, "unknown entity");
@@ -544,18 +526,15 @@ mod tests {
     }
 
     #[test]
-    fn what_ends_a_plain_text_is_found_wherever_it_is() {
-        let plain: Vec<u8> = (b' '..=u8::MAX).filter(|byte| !b"\"&'<".contains(byte)).collect();
-        for byte in 0..=u8::MAX {
-            for at in 0..20 {
-                // behind it is what might be taken for it as well
-                let mut text: Vec<u8> =
-                    plain.iter().copied().cycle().skip(at * 7).take(40).collect();
-                text[at..at + 3].fill(byte);
-                let expected = if plain.contains(&byte) { text.len() } else { at };
-                assert_eq!(super::length_of_plain(&text), expected, "{byte} at {at}");
-            }
-        }
+    fn white_space_beside_a_reference_is_kept() {
+        assert_eq!(parse("<a> &lt; &gt; <b/> </a>").unwrap().text(), " < > ");
+    }
+
+    #[test]
+    fn each_character_that_the_writer_escapes_is_read_back() {
+        let value: String = ('\0'..='\u{a0}').chain(['\u{fffe}', '\u{ffff}']).collect();
+        let written = crate::Element::new("a").with("b", &value).to_xml();
+        assert_eq!(parse(&written).unwrap().get("b"), Some(value.as_str()));
     }
 
     #[test]

@@ -105,7 +105,7 @@ pub fn agents(place: &str) -> Vec<String> {
 }
 
 /// Finds the program of an agent.
-fn program(name: &AgentName) -> Option<PathBuf> {
+pub fn program(name: &AgentName) -> Option<PathBuf> {
     let safe = |part: &str| !part.contains('/') && !part.starts_with('.');
     if !safe(&name.kind) || !name.provider.as_deref().is_none_or(safe) {
         return None;
@@ -203,12 +203,17 @@ fn is_own(name: &AgentName) -> bool {
     name.standard == "ocf" && agents::metadata(provider, &name.kind).is_some()
 }
 
+/// Returns `true` if Systole has this agent itself, without a file.
+pub fn is_built_in(name: &AgentName) -> bool {
+    is_own(name) || built_in(name).is_some()
+}
+
 /// Tells whether this machine has such an agent.
 pub fn is_installed(name: &AgentName) -> bool {
     match name.standard.as_str() {
         "systemd" | "service" => service_metadata(name).is_ok(),
         "ocf" if name.provider.is_none() => false,
-        _ => program(name).is_some() || is_own(name) || built_in(name).is_some(),
+        _ => program(name).is_some() || is_built_in(name),
     }
 }
 

@@ -7,6 +7,7 @@ pub mod cib_source;
 pub mod hosts;
 pub mod interrupts;
 pub mod live;
+pub mod move_over;
 pub mod peers;
 pub mod replace;
 pub mod saved_inputs;

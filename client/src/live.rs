@@ -10,6 +10,7 @@ use tonic::transport::Channel;
 
 use crate::cib_source::{Cluster, SourceError};
 use crate::interrupts::interrupted;
+use crate::move_over::{self, Objection};
 use cib::Element;
 use cib::edit::{EditError, Request, Target};
 use model::{ExitCode, Paths};
@@ -25,6 +26,9 @@ use wire::tools::{
 /// tried again when there is no DC.
 const ELECTION_LOOKS: u32 = 15;
 const ELECTION_PAUSE: Duration = Duration::from_millis(200);
+
+/// How long the end of a move from Pacemaker waits for the probes.
+const PROBES_PATIENCE: Duration = Duration::from_secs(60);
 
 /// Why the cluster could not be asked.
 #[derive(Debug, thiserror::Error)]
@@ -86,6 +90,8 @@ pub struct Live {
     client: ClusterClient<Channel>,
     caller: Caller,
     read_only: bool,
+    /// Ends a move from Pacemaker whatever the first plan is.
+    force: bool,
     /// What was asked for before it is needed.
     ahead: Option<JoinHandle<Result<LiveInfo, LiveError>>>,
 }
@@ -94,6 +100,11 @@ impl Live {
     /// Returns the connection with nothing that could change anything.
     pub fn read_only(self) -> Self {
         Self { read_only: true, ..self }
+    }
+
+    /// Returns the connection for a command that has, or lacks, `--force`.
+    pub fn with_force(self, force: bool) -> Self {
+        Self { force, ..self }
     }
 
     fn writable(&self) -> Result<(), LiveError> {
@@ -138,6 +149,7 @@ impl Live {
             client,
             caller: Caller { user, client: tool.to_owned(), groups: Vec::new() },
             read_only: false,
+            force: false,
             ahead: None,
         })
     }
@@ -149,7 +161,27 @@ impl Live {
     /// The call failed; whether the change was made is then unknown.
     pub fn change(&mut self, change: Change) -> Result<Outcome, LiveError> {
         self.writable()?;
-        let change = Change { caller: Some(self.caller.clone()), ..change };
+        let change = Change { caller: Some(self.caller.clone()), ends_move: self.force, ..change };
+        let outcome = self.apply_when_elected(change.clone())?;
+        if ExitCode::from_code(outcome.code) != ExitCode::Unsafe || change.ends_move {
+            return Ok(outcome);
+        }
+        // The change ends a move from Pacemaker, and the DC wants its plan checked.
+        let objections = if self.wait_idle(PROBES_PATIENCE)? {
+            let document = self.query(None).map_err(|error| LiveError::Failed(error.chain()))?;
+            move_over::objections(&document)
+        } else {
+            vec![Objection::Busy]
+        };
+        if objections.is_empty() {
+            return self.apply_when_elected(Change { ends_move: true, ..change });
+        }
+        let message =
+            move_over::refusal(&objections, "pcs property set maintenance-mode=false --force");
+        Ok(Outcome { message, ..outcome })
+    }
+
+    fn apply_when_elected(&mut self, change: Change) -> Result<Outcome, LiveError> {
         for _ in 0..ELECTION_LOOKS {
             let outcome = self.apply(change.clone())?;
             if !is_to_be_tried_again(ExitCode::from_code(outcome.code)) {

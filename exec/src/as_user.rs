@@ -8,11 +8,10 @@ use std::process::{Command, ExitCode};
 use nix::unistd::{User, initgroups, setgid, setuid};
 
 /// Becomes the first of the users that there is, and runs the program in place of this one.
-pub fn main(arguments: &[OsString]) -> ExitCode {
-    let [users, program, rest @ ..] = arguments else {
+pub fn main(users: &str, command: &[OsString]) -> ExitCode {
+    let [program, rest @ ..] = command else {
         return refuse("usage: systole as-user USER[,USER...] PROGRAM [ARGUMENT...]");
     };
-    let users = users.to_string_lossy();
     let known = users.split(',').find_map(|name| User::from_name(name).ok().flatten());
     let Some(user) = known else { return refuse(&format!("there is no user {users}")) };
     let name = CString::new(user.name.clone()).unwrap_or_default();

@@ -11,6 +11,7 @@ mod group;
 pub mod group_access;
 pub mod keep;
 pub mod log;
+pub mod netlink;
 pub mod notify;
 pub mod on_time;
 mod own_program;
@@ -18,6 +19,7 @@ pub mod pacemaker;
 mod program;
 mod run;
 pub mod secrets;
+pub mod spare_copies;
 mod zone;
 
 pub use boot::{boot_id, random_id};

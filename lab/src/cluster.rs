@@ -101,7 +101,7 @@ impl Cluster {
     }
 
     /// Starts pcsd on a host that has booted, and waits until it listens.
-    pub(crate) fn start_daemon(&mut self, number: usize) -> Result<(), LabError> {
+    pub fn start_daemon(&mut self, number: usize) -> Result<(), LabError> {
         let host = &self.lab.hosts()[number];
         let hidden = INSTALLED_AGENTS.iter().filter(|_| self.plan.own_agents);
         for directory in hidden.filter(|directory| Path::new(directory).exists()) {
@@ -294,7 +294,7 @@ impl Cluster {
     }
 
     /// Returns the path of a host's pacemaker.log, as seen from outside the host.
-    pub(crate) fn log_path(&self, number: usize) -> PathBuf {
+    pub fn log_path(&self, number: usize) -> PathBuf {
         let host = &self.lab.hosts()[number];
         self.lab.directory().join(host.name()).join("own-var-log-pacemaker/pacemaker.log")
     }
@@ -321,7 +321,7 @@ fn expect(said: &Said, line: &str) -> Result<(), LabError> {
 }
 
 /// Counts the names behind ` Online:` in the first part of `pcs status nodes`.
-pub(crate) fn online(text: &str) -> usize {
+pub fn online(text: &str) -> usize {
     text.lines()
         .find_map(|line| line.trim().strip_prefix("Online:"))
         .map_or(0, |names| names.split_whitespace().count())

@@ -1,16 +1,14 @@
 //! The demo: a real cluster on three hosts, a fault, and how it goes on.
 
-use std::ffi::OsString;
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::{ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::arguments::{Arguments, parse_number};
 use crate::cluster::{Cluster, ClusterPlan, PASSWORD, Said};
 use crate::demo_events::Watchers;
 use crate::enter;
-use crate::face::{Command, out, pause};
+use crate::face::{out, own_arguments, pause, run_in_lab};
 use crate::hosts::{LabError, io_error};
 use crate::power::PowerSwitch;
 use crate::probe::{Outage, Prober};
@@ -20,19 +18,6 @@ const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
 
 /// After this long without what must come the demo has failed; a busy machine is slow.
 const PATIENCE: Duration = Duration::from_secs(120);
-
-const USAGE: &str = "usage: systole demo [--nodes N] [--fault crash|cut|pause|daemon] [--keep]
-       systole demo --balancer [--keep]
-
-  --nodes N      hosts in the cluster, 2 to 8 (default 3)
-  --fault WHAT   what happens to the host that holds the address:
-                   crash   power loss: its links go down and all its processes end at once (default)
-                   cut     its links go down
-                   pause   it stands still, as a paused virtual machine does
-                   daemon  only the cluster's node daemon is killed there; nothing else may notice
-  --balancer     show a load balancer instead: a web server ends and comes back, then a director is lost
-  --keep         leave the cluster up at the end and say how to get in
-";
 
 /// Enters a host of the lab. Its first process has another number out here; the lab's directory tells it from the hosts
 /// of other labs.
@@ -45,55 +30,38 @@ process=$(pgrep -f "^/.* lab-init $host @LAB@/") || { echo "there is no host '$h
 exec nsenter -t "$process" @USER@-m -u -i -n -p env HOME=/root "PATH=@LAB@/bin:$PATH" "$@"
 "#;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum Fault {
+    /// Power loss: its links go down and all its processes end at once
     Crash,
+    /// Its links go down
     Cut,
+    /// It stands still, as a paused virtual machine does
     Pause,
+    /// Only its node daemon is killed; nothing else may notice
     Daemon,
 }
 
-#[derive(Clone, Debug)]
-struct Options {
+/// The options of `systole demo`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct Options {
+    /// Hosts in the cluster, 2 to 8
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u8).range(2..=8))]
     nodes: u8,
+    /// What happens to the host that holds the address
+    #[arg(long, value_enum, default_value_t = Fault::Crash)]
     fault: Fault,
+    /// Leave the cluster up at the end and say how to get in
+    #[arg(long)]
     keep: bool,
+    /// Show a load balancer instead: a web server ends and comes back, then a director is lost
+    #[arg(long)]
     balancer: bool,
 }
 
-const COMMAND: Command = Command { name: "demo", usage: USAGE, keep_failed: false };
-
 /// Runs the demo: `systole demo`.
-pub fn main(arguments: &[OsString]) -> ExitCode {
-    COMMAND.run(arguments, options(arguments), inside)
-}
-
-fn options(arguments: &[OsString]) -> Result<Options, String> {
-    let mut words = Arguments::new(arguments);
-    let mut options = Options { nodes: 3, fault: Fault::Crash, keep: false, balancer: false };
-    while let Some(word) = words.next_word() {
-        match word.as_str() {
-            "--nodes" => options.nodes = parse_number(&words.value("--nodes")?, 2, 8)?,
-            "--keep" => options.keep = true,
-            "--balancer" => options.balancer = true,
-            "--fault" => {
-                options.fault = match words.value("--fault")?.as_str() {
-                    "crash" => Fault::Crash,
-                    "cut" => Fault::Cut,
-                    "pause" => Fault::Pause,
-                    "daemon" => Fault::Daemon,
-                    other => {
-                        return Err(format!(
-                            "`{other}` is no fault; there are crash, cut, pause and daemon"
-                        ));
-                    }
-                }
-            }
-            "--help" | "-h" => return Err(String::new()),
-            other => return Err(format!("`{other}` is no option of the demo")),
-        }
-    }
-    Ok(options)
+pub fn main(options: &Options) -> ExitCode {
+    run_in_lab(&own_arguments(), false, || inside(options))
 }
 
 fn inside(options: &Options) -> Result<bool, LabError> {

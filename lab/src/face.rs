@@ -7,62 +7,52 @@ use std::time::Duration;
 use crate::enter;
 use crate::hosts::LabError;
 
+/// Prints a line of the result.
 #[allow(clippy::print_stdout, reason = "a demo and a benchmark speak")]
-pub(crate) fn out(text: &str) {
+pub fn out(text: &str) {
     println!("{text}");
 }
 
+/// Prints a line of progress.
 #[allow(clippy::print_stderr, reason = "a demo and a benchmark speak")]
-pub(crate) fn note(text: &str) {
+pub fn note(text: &str) {
     eprintln!("{text}");
 }
 
-pub(crate) fn complain(text: &str) -> ExitCode {
+/// Prints an error and returns the exit status for it.
+pub fn complain(text: &str) -> ExitCode {
     note(text);
     ExitCode::FAILURE
 }
 
+/// Sleeps.
 #[allow(clippy::disallowed_methods, reason = "the lab has no executor to block")]
-pub(crate) fn pause(time: Duration) {
+pub fn pause(time: Duration) {
     std::thread::sleep(time);
 }
 
-/// A command that runs in namespaces of its own: `systole NAME`.
-pub(crate) struct Command {
-    pub(crate) name: &'static str,
-    pub(crate) usage: &'static str,
-    /// Whether the hosts' disks are kept when it fails.
-    pub(crate) keep_failed: bool,
+/// Returns the arguments of this process.
+pub fn own_arguments() -> Vec<OsString> {
+    std::env::args_os().skip(1).collect()
 }
 
-impl Command {
-    /// Runs it: outside it gets itself into the namespaces, inside it does what it is for and says
-    /// whether that went well. An empty error of the options is the wish for help.
-    pub(crate) fn run<O>(
-        &self,
-        arguments: &[OsString],
-        options: Result<O, String>,
-        inside: impl FnOnce(&O) -> Result<bool, LabError>,
-    ) -> ExitCode {
-        let options = match options {
-            Ok(options) => options,
-            Err(text) if text.is_empty() => {
-                out(self.usage.trim_end());
-                return ExitCode::SUCCESS;
-            }
-            Err(text) => return complain(&format!("{text}\n\n{}", self.usage)),
-        };
-        if enter::is_inside() {
-            return match inside(&options) {
-                Ok(true) => ExitCode::SUCCESS,
-                Ok(false) => ExitCode::FAILURE,
-                Err(error) => complain(&model::with_causes(&error)),
-            };
-        }
-        if let Err(error) = enter::check() {
-            return complain(&error.to_string());
-        }
-        enter::run_command_inside(self.name, arguments, self.keep_failed)
-            .unwrap_or_else(|text| complain(&text))
+/// Runs `inside` in a new lab, by starting this program again there with `arguments`.
+///
+/// `inside` returns whether all went well. With `keep_failed` the hosts' disks are kept after a failure.
+pub fn run_in_lab(
+    arguments: &[OsString],
+    keep_failed: bool,
+    inside: impl FnOnce() -> Result<bool, LabError>,
+) -> ExitCode {
+    let exit_code = |is_good| if is_good { ExitCode::SUCCESS } else { ExitCode::FAILURE };
+    if enter::is_inside() {
+        return inside().map_or_else(|error| complain(&model::with_causes(&error)), exit_code);
+    }
+    if let Err(error) = enter::check() {
+        return complain(&error.to_string());
+    }
+    match std::env::current_exe().and_then(|own| enter::run_inside(&own, arguments, keep_failed)) {
+        Ok(status) => exit_code(status.success()),
+        Err(error) => complain(&format!("cannot make the lab: {error}")),
     }
 }

@@ -40,13 +40,13 @@ pub enum LabError {
     Boot { host: String, reason: String },
 }
 
-pub(crate) fn io_error(what: impl Into<String>) -> impl FnOnce(io::Error) -> LabError {
+pub fn io_error(what: impl Into<String>) -> impl FnOnce(io::Error) -> LabError {
     let what = what.into();
     move |source| LabError::Io { what, source }
 }
 
 /// Runs a program of the lab and wants it to succeed.
-pub(crate) fn run<S: AsRef<OsStr>>(program: &str, arguments: &[S]) -> Result<String, LabError> {
+pub fn run<S: AsRef<OsStr>>(program: &str, arguments: &[S]) -> Result<String, LabError> {
     let shown = || {
         arguments
             .iter()
@@ -64,7 +64,7 @@ pub(crate) fn run<S: AsRef<OsStr>>(program: &str, arguments: &[S]) -> Result<Str
     Err(LabError::Command { command: shown(), reason })
 }
 
-pub(crate) fn ip(line: &str) -> Result<String, LabError> {
+pub fn ip(line: &str) -> Result<String, LabError> {
     run("ip", &line.split_whitespace().collect::<Vec<_>>())
 }
 

@@ -74,7 +74,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    pub(crate) fn parse(line: &str) -> Option<Self> {
+    pub fn parse(line: &str) -> Option<Self> {
         let mut words = line.splitn(3, ' ').map(str::to_owned);
         Some(Self { host: words.next()?, resource: words.next()?, what: words.next()? })
     }
@@ -101,13 +101,13 @@ impl Journal {
     }
 
     /// Installs the same agent as `ocf:test:roles`, which also advertises `promote` and `demote`.
-    pub(crate) fn install_promotable(&self) -> Result<(), LabError> {
+    pub fn install_promotable(&self) -> Result<(), LabError> {
         // the directory exists only in this lab's overlay
         std::os::unix::fs::symlink("journal", Path::new(AGENTS).join("test/roles"))
             .map_err(io_error("install the agent ocf:test:roles"))
     }
 
-    pub(crate) fn path(&self) -> &Path {
+    pub fn path(&self) -> &Path {
         &self.path
     }
 

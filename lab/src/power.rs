@@ -133,17 +133,17 @@ impl PowerSwitch {
     }
 
     /// Makes the switch act this long after it has accepted a request, even if the agent has ended by then.
-    pub(crate) fn act_late(&self, delay: Duration) -> std::io::Result<()> {
+    pub fn act_late(&self, delay: Duration) -> std::io::Result<()> {
         fs::write(self.directory.join("late"), delay.as_millis().to_string())
     }
 
     /// Appends `HOST TARGET fence begin` to a journal for each call of the agent, and `… end` when the switch acts.
-    pub(crate) fn record_in(&self, journal: &Path) -> std::io::Result<()> {
+    pub fn record_in(&self, journal: &Path) -> std::io::Result<()> {
         std::os::unix::fs::symlink(journal, self.directory.join("journal"))
     }
 
     /// Tells whether the switch has accepted a request that it has not carried out yet.
-    pub(crate) fn is_busy(&self) -> bool {
+    pub fn is_busy(&self) -> bool {
         fs::read_dir(self.directory.join("requests")).is_ok_and(|mut all| all.next().is_some())
     }
 }
@@ -159,17 +159,12 @@ impl Drop for PowerSwitch {
 }
 
 /// Returns where the switch of a lab is.
-pub(crate) fn directory(lab: &Path) -> PathBuf {
+pub fn directory(lab: &Path) -> PathBuf {
     lab.join("power")
 }
 
 /// Tells the switch of a host that has booted: its first process, and its ends of the cables.
-pub(crate) fn connect(
-    lab: &Path,
-    host: &str,
-    init: i32,
-    devices: &[String],
-) -> std::io::Result<()> {
+pub fn connect(lab: &Path, host: &str, init: i32, devices: &[String]) -> std::io::Result<()> {
     let hosts = directory(lab).join("hosts");
     if !hosts.is_dir() {
         return Ok(());
@@ -178,13 +173,13 @@ pub(crate) fn connect(
 }
 
 /// Tells whether the switch has taken the power from a host.
-pub(crate) fn is_off(lab: &Path, host: &str) -> bool {
+pub fn is_off(lab: &Path, host: &str) -> bool {
     let known = fs::read_to_string(directory(lab).join("hosts").join(host));
     known.is_ok_and(|text| text.is_empty())
 }
 
 /// Tells the switch that a host is no more: its process number may become another one's.
-pub(crate) fn disconnect(lab: &Path, host: &str) {
+pub fn disconnect(lab: &Path, host: &str) {
     let file = directory(lab).join("hosts").join(host);
     if file.exists() {
         // without it the host would only be switched off once more

@@ -15,14 +15,14 @@ const PATIENCE: Duration = Duration::from_millis(100);
 
 /// Answers requests with one page until it is dropped, and refuses connections from then on.
 #[derive(Debug)]
-pub(crate) struct WebServer {
+pub struct WebServer {
     socket: Socket,
     thread: Option<JoinHandle<()>>,
 }
 
 impl WebServer {
     /// Begins to answer.
-    pub(crate) fn start(address: SocketAddrV4, page: &str) -> io::Result<Self> {
+    pub fn start(address: SocketAddrV4, page: &str) -> io::Result<Self> {
         let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
         socket.set_reuse_address(true)?;
         socket.bind(&address.into())?;

@@ -20,28 +20,20 @@ pub mod shell;
 mod unit_monitor;
 pub mod wire;
 
-use std::ffi::OsString;
 use std::process::ExitCode;
 
 pub use paths::{AUTHORITY_FILE, Paths};
 pub use shell::{Config, LrmdError, serve};
 
 /// `systole lrmd [--run DIRECTORY] [--processes N]`: runs the executor until told to end.
-pub fn main(arguments: &[OsString]) -> ExitCode {
+pub fn main(options: &Options) -> ExitCode {
     // monitoring looks for processes of the names that it knows
     exec::daemon::begin(c"pacemakerd");
     let paths = model::Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
     let settings = exec::pacemaker::Settings::of_this_process(&paths);
     let setup = exec::log::Setup::shared("systole-lrmd", &NAMES, &settings, &paths);
     let _log = exec::log::start(&setup);
-    let config = match configure(arguments, &settings) {
-        Ok(config) => config,
-        Err(text) => {
-            tracing::error!("{text}");
-            exec::notify::failed(&text);
-            return ExitCode::from(64);
-        }
-    };
+    let config = configure(options, &settings);
     // Agents create files for others to read, whoever started us.
     nix::sys::stat::umask(nix::sys::stat::Mode::from_bits_truncate(0o022));
     // One thread: the work is done by the agents.
@@ -66,33 +58,25 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
 /// What Pacemaker calls the daemon that runs agents, in `PCMK_debug`.
 const NAMES: [&str; 2] = ["pacemaker-execd", "lrmd"];
 
-fn configure(
-    arguments: &[OsString],
-    settings: &exec::pacemaker::Settings,
-) -> Result<Config, String> {
+/// The options of `systole lrmd`.
+#[derive(Debug, clap::Args)]
+pub struct Options {
+    /// The directory for the socket and the running operations [default: /run/systole]
+    #[arg(long, value_name = "DIRECTORY")]
+    run: Option<std::path::PathBuf>,
+    /// How many agents run at once [default: PCMK_node_action_limit, or two for each processor]
+    #[arg(long, value_name = "N")]
+    processes: Option<std::num::NonZeroUsize>,
+}
+
+fn configure(options: &Options, settings: &exec::pacemaker::Settings) -> Config {
     let mut config = Config {
-        processes_max: settings.action_limit,
+        processes_max: options.processes.map(Into::into).or(settings.action_limit),
         quick_monitors: settings.quick_monitors,
         ..Config::default()
     };
-    let mut words = arguments.iter();
-    while let Some(word) = words.next() {
-        let value = words.next();
-        match (word.to_str(), value) {
-            (Some("--run"), Some(directory)) => config.paths.run = directory.into(),
-            (Some("--processes"), Some(number)) => {
-                let number = number.to_string_lossy();
-                let parsed = number.parse().ok().filter(|number| *number > 0);
-                let bad = || format!("--processes {number} is not a number from 1");
-                config.processes_max = Some(parsed.ok_or_else(bad)?);
-            }
-            _ => {
-                return Err(format!(
-                    "`{}` is not understood; usage: lrmd [--run DIRECTORY] [--processes N]",
-                    word.to_string_lossy()
-                ));
-            }
-        }
+    if let Some(directory) = &options.run {
+        config.paths.run.clone_from(directory);
     }
-    Ok(config)
+    config
 }

@@ -3,7 +3,6 @@
 //! It takes the request that it finds in a directory, runs it once, and leaves the result there. It uses no tokio.
 //! `systole op-runner DIRECTORY` is one, `systole op-runner` forks them for the executor.
 
-use std::ffi::OsString;
 use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -15,12 +14,11 @@ use crate::forker;
 use crate::kept::{Call, Runner, monotonic_ms};
 
 /// Runs the request in the directory that is the only argument, or forks runners as the executor asks.
-pub fn main(arguments: &[OsString]) -> ExitCode {
+pub fn main(directory: Option<PathBuf>) -> ExitCode {
     exec::daemon::reset_signals();
-    match arguments {
-        [] => forker::serve(),
-        [directory] => keep(directory.into()),
-        _ => ExitCode::from(64),
+    match directory {
+        None => forker::serve(),
+        Some(directory) => keep(directory),
     }
 }
 

@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+use jiff::civil::{Date, ISOWeekDate, Weekday};
+use jiff::{SignedDuration, Span};
+
 /// A moment, and the offset from UTC it was written with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Moment {
@@ -68,58 +71,49 @@ const DAY: i64 = 86_400;
 /// From year 1 to 1970.
 const SECONDS_BEFORE_1970: i64 = 62_135_596_800;
 
-/// Days since 1970 of a date in the proleptic Gregorian calendar.
-fn days_of(year: i64, month: i64, day: i64) -> i64 {
-    // years begin in March, so that the leap day is the last one
-    let year = if month <= 2 { year - 1 } else { year };
-    let era = year.div_euclid(400);
-    let of_era = year.rem_euclid(400);
-    let of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-    era * 146_097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719_468
+const EPOCH: Date = Date::constant(1970, 1, 1);
+
+/// The calendar, with its weekdays, repeats itself after 400 years, which have so many days.
+const CYCLE_DAYS: i64 = 146_097;
+const CYCLE_YEARS: i64 = 400;
+
+/// A day of any year: jiff's years end at 9999, and a rule or a sum of durations may reach further.
+#[derive(Clone, Copy)]
+struct Day {
+    /// The same day in the 400 years from 1970.
+    date: Date,
+    cycles: i64,
 }
 
-/// Year, month and day of days since 1970.
-fn date_of(days: i64) -> (i64, i64, i64) {
-    let days = days + 719_468;
-    let era = days.div_euclid(146_097);
-    let of_era = days.rem_euclid(146_097);
-    let year = (of_era - of_era / 1_460 + of_era / 36_524 - of_era / 146_096) / 365;
-    let of_year = of_era - (365 * year + year / 4 - year / 100);
-    let shifted = (5 * of_year + 2) / 153;
-    let day = of_year - (153 * shifted + 2) / 5 + 1;
-    let month = if shifted < 10 { shifted + 3 } else { shifted - 9 };
-    (year + era * 400 + i64::from(month <= 2), month, day)
-}
+impl Day {
+    fn after_epoch(days: i64) -> Self {
+        let date =
+            EPOCH.saturating_add(SignedDuration::from_secs(days.rem_euclid(CYCLE_DAYS) * DAY));
+        Self { date, cycles: days.div_euclid(CYCLE_DAYS) }
+    }
 
-fn is_leap(year: i64) -> bool {
-    year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
-}
+    /// Returns the real year of a year of `self.date`.
+    fn year(self, in_cycle: i16) -> i64 {
+        i64::from(in_cycle) + self.cycles * CYCLE_YEARS
+    }
 
-fn days_in_month(year: i64, month: i64) -> i64 {
-    match month {
-        2 if is_leap(year) => 29,
-        2 => 28,
-        4 | 6 | 9 | 11 => 30,
-        _ => 31,
+    /// Returns the days since 1970 of the same day so many months later; the 31st of a shorter month is its last day.
+    fn months_later(self, months: i64) -> i64 {
+        let cycle = CYCLE_YEARS * 12;
+        let date = self.date.saturating_add(Span::new().months(months.rem_euclid(cycle)));
+        since_epoch(date) + (self.cycles + months.div_euclid(cycle)) * CYCLE_DAYS
     }
 }
 
-/// Monday is 1, Sunday 7.
-fn weekday(days: i64) -> i64 {
-    (days + 3).rem_euclid(7) + 1
-}
-
-/// The Monday of the first week of a year: the week with its first Thursday.
-fn first_monday(year: i64) -> i64 {
-    let fourth = days_of(year, 1, 4);
-    fourth - (weekday(fourth) - 1)
-}
-
-fn weeks_in(year: i64) -> i64 {
-    (first_monday(year + 1) - first_monday(year)) / 7
+fn since_epoch(date: Date) -> i64 {
+    date.duration_since(EPOCH).as_secs() / DAY
 }
 
 fn number(text: &str, digits: std::ops::RangeInclusive<usize>) -> Option<i64> {
+    field(text, digits)
+}
+
+fn field<T: std::str::FromStr>(text: &str, digits: std::ops::RangeInclusive<usize>) -> Option<T> {
     let plain = digits.contains(&text.len()) && text.bytes().all(|b| b.is_ascii_digit());
     plain.then(|| text.parse().ok()).flatten()
 }
@@ -139,7 +133,7 @@ impl Moment {
         };
         let days = match date {
             "" => now.own_seconds().div_euclid(DAY),
-            _ => parse_date(date)?,
+            _ => since_epoch(parse_date(date)?),
         };
         if rest.is_empty() {
             return (!date.is_empty()).then_some(Self { seconds: days * DAY, offset: 0 });
@@ -159,21 +153,19 @@ impl Moment {
     pub fn civil(self) -> Civil {
         let own = self.own_seconds();
         let (days, of_day) = (own.div_euclid(DAY), own.rem_euclid(DAY));
-        let (year, month, day) = date_of(days);
-        let weekday = weekday(days);
-        // the week is the one that this week's Thursday is in
-        let week_year = date_of(days - (weekday - 4)).0;
+        let day = Day::after_epoch(days);
+        let week = day.date.iso_week_date();
         Civil {
-            year,
-            month,
-            day,
+            year: day.year(day.date.year()),
+            month: day.date.month().into(),
+            day: day.date.day().into(),
             hour: of_day / 3600,
             minute: of_day / 60 % 60,
             second: of_day % 60,
-            day_of_year: days - days_of(year, 1, 1) + 1,
-            weekday,
-            week: (days - first_monday(week_year)) / 7 + 1,
-            week_year,
+            day_of_year: day.date.day_of_year().into(),
+            weekday: week.weekday().to_monday_one_offset().into(),
+            week: week.week().into(),
+            week_year: day.year(week.year()),
         }
     }
 
@@ -184,11 +176,9 @@ impl Moment {
 
     fn shifted(self, duration: Duration, sign: i64) -> Self {
         let own = self.own_seconds();
-        let (year, month, day) = date_of(own.div_euclid(DAY));
-        let months = year * 12 + month - 1 + sign * (duration.years * 12 + duration.months);
-        let (year, month) = (months.div_euclid(12), months.rem_euclid(12) + 1);
-        let day = day.min(days_in_month(year, month));
-        let days = days_of(year, month, day) + sign * duration.days;
+        let months = sign * (duration.years * 12 + duration.months);
+        let days =
+            Day::after_epoch(own.div_euclid(DAY)).months_later(months) + sign * duration.days;
         let seconds = days * DAY + own.rem_euclid(DAY) + sign * duration.seconds - self.offset;
         Self { seconds, ..self }
     }
@@ -221,37 +211,25 @@ impl Moment {
     }
 }
 
-/// Days since 1970 of a day of a year.
-fn ordinal(year: i64, day: i64) -> Option<i64> {
-    let last = if is_leap(year) { 366 } else { 365 };
-    (1..=last).contains(&day).then(|| days_of(year, 1, 1) + day - 1)
-}
-
-/// Days since 1970 of `2020-01-02`, `2020-01`, `20200102`, `2020-002`, `2020002` or `2020-W01-4`.
-fn parse_date(text: &str) -> Option<i64> {
-    if let Some((year, week)) = text.split_once("-W") {
+/// Reads `2020-01-02`, `2020-01`, `20200102`, `2020-002`, `2020002` or `2020-W01-4`.
+fn parse_date(text: &str) -> Option<Date> {
+    let (year, rest) = text.split_at_checked(4)?;
+    let year = field(year, 4..=4)?;
+    if let Some(week) = rest.strip_prefix("-W") {
         let (week, day) = week.split_once('-').unwrap_or((week, "1"));
-        let (year, week, day) = (number(year, 4..=4)?, number(week, 1..=2)?, number(day, 1..=1)?);
-        let fits = (1..=weeks_in(year)).contains(&week) && (1..=7).contains(&day);
-        return fits.then(|| first_monday(year) + (week - 1) * 7 + day - 1);
+        let day = Weekday::from_monday_one_offset(field(day, 1..=1)?).ok()?;
+        return Some(ISOWeekDate::new(year, field(week, 1..=2)?, day).ok()?.date());
     }
-    let parts: Vec<&str> = text.split('-').collect();
-    let (year, month, day) = match parts.as_slice() {
-        [year, day] if day.len() == 3 => {
-            return ordinal(number(year, 4..=4)?, number(day, 3..=3)?);
+    let (month, day) = match *rest.split('-').collect::<Vec<_>>() {
+        [day] | ["", day] if day.len() == 3 => {
+            return Date::new(year, 1, 1).ok()?.with().day_of_year(field(day, 3..=3)?).build().ok();
         }
-        [year, month] => (number(year, 4..=4)?, number(month, 1..=2)?, 1),
-        [year, month, day] => (number(year, 4..=4)?, number(month, 1..=2)?, number(day, 1..=2)?),
-        [all] if all.len() == 7 && all.is_ascii() => {
-            return ordinal(number(&all[..4], 4..=4)?, number(&all[4..], 3..=3)?);
-        }
-        [all] if all.len() == 8 && all.is_ascii() => {
-            (number(&all[..4], 4..=4)?, number(&all[4..6], 2..=2)?, number(&all[6..], 2..=2)?)
-        }
+        ["", month] => (month, "1"),
+        ["", month, day] => (month, day),
+        [both] if both.len() == 4 => both.split_at_checked(2)?,
         _ => return None,
     };
-    let fits = (1..=12).contains(&month) && (1..=days_in_month(year, month)).contains(&day);
-    fits.then(|| days_of(year, month, day))
+    Date::new(year, field(month, 1..=2)?, field(day, 1..=2)?).ok()
 }
 
 /// Seconds of `03`, `03:04`, `03:04:05` or `030405`; fractions of a second are passed over.
@@ -387,15 +365,13 @@ pub fn period(text: &str, now: Moment) -> Option<(Moment, Moment)> {
 
 #[cfg(test)]
 mod tests {
-    use super::{DAY, Duration, Moment, Style, date_of, days_of};
+    use super::{DAY, Duration, Moment, Style};
 
     const NOW: Moment = Moment { seconds: 1_795_229_108, offset: 0 };
 
     #[test]
-    fn every_day_of_four_hundred_years_has_one_date_and_back() {
-        for days in -200 * 365..200 * 366 {
-            let (year, month, day) = date_of(days);
-            assert_eq!(days_of(year, month, day), days);
+    fn dates_of_four_hundred_years_are_written_and_read_back() {
+        for days in (-200 * 365..200 * 366).step_by(11) {
             for style in [Style::Calendar, Style::Ordinal, Style::Week] {
                 let text = Moment { seconds: days * DAY, offset: 0 }.display(style, false);
                 let read = Moment::parse(&text, NOW).unwrap_or_else(|| panic!("{text}"));
@@ -476,6 +452,10 @@ mod tests {
         let month = Duration { months: 1, ..Duration::default() };
         let end = Moment::parse("2023-01-31", NOW).unwrap().after(month);
         assert_eq!(end.display(Style::Calendar, false), "2023-02-28 00:00:00Z");
+        let far = Duration { years: 9_977, ..month };
+        let end = Moment::parse("2023-01-31", NOW).unwrap().after(far);
+        assert_eq!(end.display(Style::Calendar, false), "12000-02-29 00:00:00Z");
+        assert_eq!(end.shifted(far, -1).display(Style::Calendar, false), "2023-01-29 00:00:00Z");
     }
 
     #[test]

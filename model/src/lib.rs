@@ -20,6 +20,7 @@ pub mod safeguard;
 pub mod score;
 pub mod secret;
 pub mod time;
+pub mod version;
 pub mod view;
 
 pub use agent_action::{AgentAction, OperationName};

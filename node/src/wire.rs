@@ -25,6 +25,7 @@ pub(crate) fn change_from_wire(change: tools::Change) -> Change {
         allow_create: change.allow_create,
         no_children: change.no_children,
         base: change.base,
+        ends_move: change.ends_move,
     }
 }
 
@@ -38,6 +39,7 @@ fn change_to_wire(change: Change) -> tools::Change {
         allow_create: change.allow_create,
         no_children: change.no_children,
         base: change.base,
+        ends_move: change.ends_move,
     }
 }
 

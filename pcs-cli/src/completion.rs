@@ -217,7 +217,7 @@ fn arguments(context: &mut Context, row: &Row, given: &[&str], current: &str, fo
     }
     // a document that can't be read offers nothing, and a shell must not show why
     let Some(cib) = document(context) else { return };
-    from_document(&cib, area, name, arguments, current, found);
+    from_document(&cib, area, name, &remaining(arguments, given.len()), current, found);
     if matches!((area, name), ("resource" | "stonith", "update"))
         && let Some(primitive) = given.first().and_then(|id| pcs::resource::find(&cib, id))
         && primitive.name() == "primitive"
@@ -226,6 +226,16 @@ fn arguments(context: &mut Context, row: &Row, given: &[&str], current: &str, fo
         let agent = agent.strip_prefix("stonith:").unwrap_or(&agent).to_owned();
         found.extend(parameters(&context.agents, &agent, area == "stonith"));
     }
+}
+
+/// Returns a usage without its leading single values, such as `<id>`, that are typed already.
+fn remaining(arguments: &str, typed: usize) -> String {
+    let is_single = |word: &&str| {
+        let word = word.strip_prefix('[').and_then(|word| word.strip_suffix(']')).unwrap_or(word);
+        word.starts_with('<') && word.ends_with('>') && !word.contains('=')
+    };
+    let done = words_of(arguments).take(typed).take_while(is_single).count();
+    words_of(arguments).skip(done).collect::<Vec<_>>().join(" ")
 }
 
 fn document(context: &mut Context) -> Option<Element> {
@@ -333,6 +343,12 @@ fn agents(agents: &Agents, stonith: bool, current: &str) -> Words {
 /// Returns the parameters of an agent with a `=` behind each.
 fn parameters(agents: &Agents, agent: &str, stonith: bool) -> Words {
     let name = if stonith { Some(AgentName::stonith(agent)) } else { AgentName::parse(agent) };
+    // `resource create` takes a bare name if one provider has it
+    let name = name.or_else(|| {
+        let mut installed =
+            self::agents(agents, false, "").into_keys().filter_map(|name| AgentName::parse(&name));
+        installed.find(|name| name.kind.eq_ignore_ascii_case(agent))
+    });
     let metadata = name.and_then(|name| agents.metadata(&name).ok()).unwrap_or_default();
     metadata
         .parameters

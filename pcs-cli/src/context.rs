@@ -280,7 +280,7 @@ impl Context {
         if self.live.is_none() {
             match Live::connect("pcs") {
                 Ok(live) if self.planning.is_some() => self.live = Some(live.read_only()),
-                Ok(live) => self.live = Some(live),
+                Ok(live) => self.live = Some(live.with_force(self.has("--force"))),
                 Err(LiveError::NotRunning) => return Ok(false),
                 Err(error) => return fail(error.to_string()),
             }

@@ -3,15 +3,23 @@
 use crate::usage;
 use crate::usage::{AREAS, GLOBAL};
 
+/// What the options of all commands take.
+const VALUES: [(&str, &str); 4] = [
+    ("-f", " <file>"),
+    ("--corosync_conf", " <file>"),
+    ("--hints", "=<when>"),
+    ("--request-timeout", "=<seconds>"),
+];
+
 /// Writes text so that roff takes none of it for a request.
-fn plain(text: &str) -> String {
+pub fn plain(text: &str) -> String {
     let escaped = text.replace('\\', "\\e").replace('-', "\\-").replace('\'', "\\(aq");
     if escaped.starts_with(['.', '\'']) { format!("\\&{escaped}") } else { escaped }
 }
 
 /// Returns the page `pcs(8)`.
 pub fn page() -> String {
-    let version = env!("CARGO_PKG_VERSION");
+    let version = model::version::get();
     let mut page = format!(
         ".\\\" made of the table of usages; do not edit\n.TH PCS 8 \"\" \"systole {version}\" \"Cluster administration\"\n"
     );
@@ -20,7 +28,9 @@ pub fn page() -> String {
     page.push_str(".SH DESCRIPTION\nData goes to stdout, everything else to stderr. The exit status is 0, or 1 when something\nwent wrong; 2 is the answer 'no' of \\fBstatus query\\fR.\n");
     page.push_str(".SH OPTIONS\nOptions may stand anywhere; \\fB\\-\\-\\fR ends them.\n");
     for (name, about) in GLOBAL {
-        page.push_str(&format!(".TP\n\\fB{}\\fR\n{}\n", plain(name), plain(about)));
+        let value =
+            VALUES.iter().find(|(option, _)| *option == name).map_or("", |(_, value)| value);
+        page.push_str(&format!(".TP\n\\fB{}\\fR{value}\n{}\n", plain(name), plain(about)));
     }
     for (area, about) in AREAS {
         let rows: Vec<_> = usage::commands().filter(|row| row.0 == area).collect();
@@ -35,8 +45,18 @@ pub fn page() -> String {
             page.push_str(&format!(".TP\n\\fB{words}\\fR {arguments}\n{}\n", plain(about)));
         }
     }
+    page.push_str(".SH EXAMPLES\n");
+    for (.., about, examples) in usage::examples::ROWS {
+        let lines: Vec<String> = examples.iter().map(|line| plain(line)).collect();
+        page.push_str(&format!(
+            ".PP\n{}\n.RS\n.nf\n{}\n.fi\n.RE\n",
+            plain(about),
+            lines.join("\n")
+        ));
+    }
     page.push_str(".SH ENVIRONMENT\n.TP\n\\fBEDITOR\\fR\nStarted by \\fBcluster edit\\fR\n.TP\n\\fBNO_COLOR\\fR\nNo colours on a terminal either\n");
     page.push_str(".SH FILES\n.TP\n/etc/corosync/corosync.conf\nNodes, links and quorum\n.TP\n/var/lib/pcsd/known\\-hosts\nHosts this one has tokens for\n");
+    page.push_str(".SH SEE ALSO\n.BR systole (8),\n.BR crm_mon (8),\n.BR sbd (8),\n.BR corosync.conf (5),\nand the manual in /usr/share/doc/systole\n");
     page
 }
 
@@ -58,7 +78,7 @@ mod tests {
             assert!(page.contains(&format!("\\fB{words}\\fR")), "{words}");
         }
         for line in page.lines().filter(|line| line.starts_with('.')) {
-            let known = [".TH", ".SH", ".TP", ".B", ".\\\""];
+            let known = [".TH", ".SH", ".TP", ".B", ".PP", ".RS", ".RE", ".nf", ".fi", ".\\\""];
             assert!(known.iter().any(|request| line.starts_with(request)), "{line}");
         }
     }

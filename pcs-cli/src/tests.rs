@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use crate::arguments::{Arguments, FLAGS, VALUED};
-use crate::context::Context;
+use crate::context::{Context, Failure};
 use crate::usage;
 
 /// Documents to start from: with all kinds of elements, and with nothing.
@@ -198,24 +198,50 @@ fn strange() -> impl Strategy<Value = String> {
     })
 }
 
-/// Runs a line on a file in a directory of its own; returns whether anything was said.
-fn run(words: &[String], document: &str) -> bool {
+/// How a command has ended.
+#[derive(Debug, PartialEq, Eq)]
+enum Ending {
+    /// It was not run, because it would leave its files.
+    NotRun,
+    Refused,
+    Done,
+}
+
+/// Runs a line on a file in a directory of its own. The file must stay a document, and a refusal must have a reason.
+fn run(words: &[String], document: &str) -> Ending {
     let mut all: Vec<String> = words.to_vec();
     all.retain(|word| !OPTIONS_ELSEWHERE.iter().any(|option| word.starts_with(option)));
-    let Ok(parsed) = Arguments::parse(&all) else { return true };
+    let Ok(parsed) = Arguments::parse(&all) else { return Ending::Refused };
     if parsed.has("-f") || !is_harmless(&parsed.words) {
-        return true;
+        return Ending::NotRun;
     }
     let directory = tempfile::tempdir().expect("a directory");
     let file = directory.path().join("cib.xml");
     std::fs::write(&file, document).expect("a file");
     let mut arguments = parsed;
     arguments.set("-f", &file.display().to_string());
-    let conf = directory.path().join("corosync.conf").display().to_string();
-    arguments.set("--corosync_conf", &conf);
+    // Commands on the configuration refuse this option; these would read the machine's own file without it.
+    if arguments.words.first().is_some_and(|area| ["cluster", "quorum"].contains(&area.as_str())) {
+        let conf = directory.path().join("corosync.conf").display().to_string();
+        arguments.set("--corosync_conf", &conf);
+    }
     let mut context = Context::new(arguments);
     let result = context.prepare().and_then(|()| super::dispatch(&mut context));
-    result.is_err() || !context.stdout.is_empty()
+    let after = std::fs::read_to_string(&file).expect("the file stays");
+    assert!(
+        after == document || cib::parse(&after).is_ok(),
+        "{words:?} has damaged the file: {after}"
+    );
+    match result {
+        Ok(()) => Ending::Done,
+        Err(failure) => {
+            assert!(
+                !matches!(&failure, Failure::Text(text) if text.is_empty()),
+                "{words:?} gives no reason"
+            );
+            Ending::Refused
+        }
+    }
 }
 
 proptest! {
@@ -246,6 +272,10 @@ proptest! {
 fn a_document_without_any_xml_is_refused_by_every_command_that_reads_one() {
     for line in ["status", "resource config", "constraint", "property", "tag", "alert", "acl"] {
         let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
-        assert!(run(&words, "no xml"), "{line}");
+        assert_eq!(
+            (run(&words, DOCUMENTS[0]), run(&words, "no xml")),
+            (Ending::Done, Ending::Refused),
+            "{line}"
+        );
     }
 }

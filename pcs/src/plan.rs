@@ -104,6 +104,11 @@ impl Outlook {
         let actions = consequences(&told, &plan_time::Schedule::default());
         Self { actions, messages: told.plan.report.messages }
     }
+
+    /// Returns what the cluster would do.
+    pub fn into_actions(self) -> Vec<Consequence> {
+        self.actions
+    }
 }
 
 /// Works out what a change of the document leads to.

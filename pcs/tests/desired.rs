@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "helpers of tests")]
 
+use std::io::Write as _;
+
 use cib::Element;
 use pcs::agent::AgentName;
 use pcs::metadata::{AgentMetadata, AgentSource, NoMetadata, Validation};
@@ -40,7 +42,15 @@ fn documents() -> Vec<(String, Element)> {
     let mut found = vec![("own".to_owned(), cib::parse(own).unwrap())];
     let shared = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared");
     for place in ["scheduler/cases", "pcs/starts"] {
-        let files = std::fs::read_dir(shared.join(place)).into_iter().flatten();
+        let Ok(files) = std::fs::read_dir(shared.join(place)) else {
+            assert!(
+                std::env::var_os("SYSTOLE_NO_SKIPS").is_none(),
+                "the corpus {place} is missing"
+            );
+            // The test harness does not capture this, so the reader sees it.
+            writeln!(std::io::stderr(), "skipped: the corpus {place} is missing").expect("stderr");
+            continue;
+        };
         for path in files.map(|file| file.unwrap().path()) {
             let is_xml = path.extension().is_some_and(|extension| extension == "xml");
             let read = is_xml.then(|| std::fs::read_to_string(&path).ok()).flatten();

@@ -24,7 +24,6 @@ mod supervisor;
 mod systemd;
 mod users;
 
-use std::ffi::OsString;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
@@ -61,23 +60,29 @@ enum StartError {
     Runtime(#[source] std::io::Error),
 }
 
-/// Runs the daemon until it is told to end. `args` are those after the program's name.
+/// The arguments of `systole pcsd`.
+#[derive(Debug, clap::Args)]
+#[command(disable_help_subcommand = true)]
+pub struct Options {
+    #[command(subcommand)]
+    helper: Option<Helper>,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Helper {
+    /// Checks a password with PAM, in a process of its own.
+    #[command(hide = true, name = users::pam::HELPER_ARGUMENT)]
+    PamCheck { service: String },
+}
+
+/// Runs the daemon until it is told to end.
 #[must_use]
-pub fn main(args: &[OsString]) -> ExitCode {
+pub fn main(options: &Options) -> ExitCode {
     exec::daemon::begin(c"pcsd");
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-    let words: Vec<_> = args.iter().map(|arg| arg.to_string_lossy()).collect();
-    let words: Vec<&str> = words.iter().map(AsRef::as_ref).collect();
-    match words[..] {
-        [] => {}
-        [users::pam::HELPER_ARGUMENT, service] => {
-            let _log = exec::log::start(&logging(&paths, false, None));
-            return users::pam::helper(service);
-        }
-        _ => {
-            complain("usage: systole pcsd   (settings are in /etc/default/pcsd)");
-            return ExitCode::from(64);
-        }
+    if let Some(Helper::PamCheck { service }) = &options.helper {
+        let _log = exec::log::start(&logging(&paths, false, None));
+        return users::pam::helper(service);
     }
     let settings = settings::load(&paths);
     let debug = settings.as_ref().is_ok_and(|settings| settings.debug);
@@ -171,7 +176,7 @@ async fn run(
         tokio::spawn(http::serve(listener, tls.clone(), Arc::clone(&remote)));
     }
     tokio::spawn(http::serve_local(local, remote));
-    tracing::info!(version = env!("CARGO_PKG_VERSION"), listen = ?settings.listen, "pcsd is up");
+    tracing::info!(version = model::version::get(), listen = ?settings.listen, "pcsd is up");
     exec::notify::ready("serving");
     let mut terminate = signal(SignalKind::terminate()).map_err(StartError::Runtime)?;
     let mut interrupt = signal(SignalKind::interrupt()).map_err(StartError::Runtime)?;

@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests")]
 
+use std::io::Write as _;
+
 use cib::Element;
 use model::{Score, WallTime};
 use pengine::Options;
@@ -149,7 +151,11 @@ fn ids(input: &Element) -> std::collections::BTreeSet<&str> {
 fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
     let cases =
         std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/scheduler/cases");
-    let Ok(files) = std::fs::read_dir(&cases) else { return };
+    let Ok(files) = std::fs::read_dir(&cases) else {
+        assert!(std::env::var_os("SYSTOLE_NO_SKIPS").is_none(), "{} is missing", cases.display());
+        // The test harness does not capture this, so the reader sees it.
+        return writeln!(std::io::stderr(), "skipped: {} is missing", cases.display()).unwrap();
+    };
     let (mut read, mut wrong) = (0, std::collections::BTreeSet::new());
     for path in files.map(|file| file.unwrap().path()) {
         if path.extension().is_none_or(|extension| extension != "xml") {

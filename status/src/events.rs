@@ -30,6 +30,9 @@ pub struct Away {
 pub struct Operation {
     /// The resource; instances may have numbers.
     pub resource: String,
+    /// Where it ran.
+    #[serde(default)]
+    pub node: String,
     /// `start`, `monitor` …
     pub action: String,
     /// Milliseconds between repetitions; 0 = once.

@@ -7,7 +7,6 @@
 //! its lock until it exits. It writes the result to `RUN.result` and to its standard output. Removing `RUN.call`
 //! stops the agent.
 
-use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::os::fd::AsFd as _;
@@ -171,13 +170,9 @@ pub fn inherit(paths: &Paths) -> Vec<Inherited> {
 }
 
 /// The runner's process. Its only argument is the path of the call file, which is also its standard input.
-pub fn main(arguments: &[OsString]) -> ExitCode {
+pub fn main(call_file: &Path) -> ExitCode {
     exec::daemon::reset_signals();
-    match arguments {
-        [call_file] if serve(Path::new(call_file)).is_ok() => ExitCode::SUCCESS,
-        [_] => ExitCode::FAILURE,
-        _ => ExitCode::from(64),
-    }
+    if serve(call_file).is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 fn serve(call_file: &Path) -> io::Result<()> {

@@ -167,6 +167,7 @@ fn certificates_tokens_and_arbiters_need_what_they_name() {
         home.host("cluster report now --from yesterday")
             .starts_with("Error: 'yesterday' is not a valid time")
     );
+    assert!(home.host("cluster report").contains("Error: give one name for the report"));
     assert_eq!(
         home.host("cluster report now"),
         "Error: cluster is not configured on this node\nexit 1\n"

@@ -84,7 +84,7 @@ fn an_output_that_does_not_fit_is_told() {
     let home = Home::new();
     let said = home.shell("pcs cluster cib > /dev/full");
     assert!(said.starts_with("Error: the output is not complete: No space left"), "{said}");
-    let program = env!("CARGO_BIN_EXE_systole");
+    let program = crate::program::path();
     let said = home.shell(&format!("CIB_file=cib.xml {program} cibadmin -Q > /dev/full"));
     assert!(said.starts_with("the output is not complete: No space left"), "{said}");
 }

@@ -46,6 +46,9 @@ fn the_words_that_may_come_next_are_offered() {
         ("-f cib.xml status query resource Web get-t", "get-type\tPrint the type\n"),
         ("resource create A ocf:te", "ocf:test:Address\n"),
         ("resource create A ocf:test:Address i", "ip=\n"),
+        ("resource create A address i", "ip=\n"),
+        ("-f cib.xml resource move Web ", "ser1\tnode\nser2\tnode\n"),
+        ("-f cib.xml resource enable Web T", "Tier\tgroup\n"),
         ("property set no-quorum", "no-quorum-policy=\tWhat happens to resources without quorum\n"),
         ("resource create A ocf:test:Address --dis", "--disabled\n"),
         (
@@ -57,10 +60,8 @@ fn the_words_that_may_come_next_are_offered() {
     ] {
         // a word that is empty is one, too
         let last = if typed.ends_with(' ') { " ''" } else { "" };
-        let line = format!(
-            "{} completion answer -- {typed}{last}",
-            env!("CARGO_BIN_EXE_systole").to_owned() + " pcs"
-        );
+        let line =
+            format!("{} completion answer -- {typed}{last}", crate::program::path() + " pcs");
         let said = home.shell(&line);
         let only: String =
             said.lines().filter(|l| !l.starts_with("--wait")).map(|l| format!("{l}\n")).collect();
@@ -75,7 +76,7 @@ fn in_shell(home: &Home, shell: &[&str], script: &str) -> Option<String> {
     std::fs::create_dir_all(&links).expect("a directory for links");
     let link = links.join("pcs");
     if !link.exists() {
-        std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_systole"), link).expect("a link");
+        std::os::unix::fs::symlink(crate::program::path(), link).expect("a link");
     }
     let path = format!("{}:{}", links.display(), std::env::var("PATH").unwrap_or_default());
     let done = Command::new(shell[0])

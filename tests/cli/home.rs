@@ -92,7 +92,7 @@ impl Home {
 
     /// Runs a line that a shell would, with `pcs` for `pcs -f cib.xml`.
     pub(crate) fn shell(&self, line: &str) -> String {
-        let program = env!("CARGO_BIN_EXE_systole");
+        let program = crate::program::path();
         let done = Command::new("/bin/sh")
             .args(["-c", &format!("pcs() {{ {program} pcs -f cib.xml \"$@\"; }}; {line}")])
             .current_dir(&self.directory)
@@ -106,7 +106,7 @@ impl Home {
 
     /// Starts `pcs -f cib.xml` with these words, with pipes to its ends.
     pub(crate) fn spawn(&self, line: &str) -> std::process::Child {
-        Command::new(env!("CARGO_BIN_EXE_systole"))
+        Command::new(crate::program::path())
             .args(["pcs", "-f", "cib.xml"])
             .args(line.split_whitespace())
             .current_dir(&self.directory)
@@ -145,7 +145,7 @@ impl Home {
 
     fn run(&self, line: &str, variables: &[(&str, &str)]) -> String {
         let words = line.split_whitespace().map(|word| word.replace('~', " "));
-        let done = Command::new(env!("CARGO_BIN_EXE_systole"))
+        let done = Command::new(crate::program::path())
             .args(words)
             .current_dir(&self.directory)
             .env_clear()

@@ -5,11 +5,7 @@ use std::path::Path;
 use std::process::{Command, Output};
 
 fn systole(at: &Path, words: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_systole"))
-        .args(words)
-        .current_dir(at)
-        .output()
-        .expect("systole runs")
+    Command::new(crate::program::path()).args(words).current_dir(at).output().expect("systole runs")
 }
 
 #[test]
@@ -17,11 +13,11 @@ fn links_lead_to_the_program_and_survive_a_move_when_they_lie_beside_it() {
     let home = tempfile::tempdir().unwrap();
     assert!(systole(home.path(), &["install-links", "elsewhere"]).status.success());
     let link = fs::read_link(home.path().join("elsewhere/pcs")).unwrap();
-    assert_eq!(link, fs::canonicalize(env!("CARGO_BIN_EXE_systole")).unwrap());
+    assert_eq!(link, fs::canonicalize(crate::program::path()).unwrap());
 
     let here = home.path().join("sbin");
     fs::create_dir(&here).unwrap();
-    fs::copy(env!("CARGO_BIN_EXE_systole"), here.join("systole")).unwrap();
+    fs::copy(crate::program::path(), here.join("systole")).unwrap();
     let made = Command::new(here.join("systole")).arg("install-links").arg(&here).output().unwrap();
     assert!(made.status.success(), "{made:?}");
     assert_eq!(fs::read_link(here.join("crm_mon")).unwrap(), Path::new("systole"));
@@ -34,9 +30,60 @@ fn a_question_about_a_command_makes_no_directory() {
     for command in ["install-links", "install-manual"] {
         let answer = systole(home.path(), &[command, "--help"]);
         assert!(answer.status.success());
-        assert!(String::from_utf8_lossy(&answer.stdout).contains(&format!("{command} DIR")));
+        assert!(String::from_utf8_lossy(&answer.stdout).contains(&format!("{command} <DIR>")));
         assert!(!systole(home.path(), &[command, "-x"]).status.success());
         assert!(!systole(home.path(), &[command]).status.success());
     }
     assert_eq!(fs::read_dir(home.path()).unwrap().count(), 0);
+}
+
+#[test]
+fn each_link_has_a_manual_page_and_the_internal_commands_have_none() {
+    let home = tempfile::tempdir().unwrap();
+    for words in [["install-links", "bin"], ["install-manual", "man"]] {
+        assert!(systole(home.path(), &words).status.success());
+    }
+    let page = |name: &str| fs::read_to_string(home.path().join("man").join(name));
+    for link in fs::read_dir(home.path().join("bin")).unwrap() {
+        let name = link.unwrap().file_name().into_string().unwrap();
+        let text = page(&format!("man8/{name}.8")).unwrap();
+        assert!(
+            text.to_lowercase().contains("usage") || text.contains("SYNOPSIS"),
+            "{name}: {text}"
+        );
+    }
+    assert!(page("man8/pcs.8").unwrap().contains("\\-f\\fR <file>"));
+    assert!(page("man8/systole-move-over-prepare.8").unwrap().contains("maintenance mode"));
+    assert!(page("man5/corosync.conf.5").is_ok() && page("man8/systole-op-runner.8").is_err());
+}
+
+#[test]
+fn wrong_arguments_keep_their_exit_status() {
+    let home = tempfile::tempdir().unwrap();
+    for (line, status) in [
+        ("nonsense", 1),
+        ("chaos", 1),
+        ("demo --nodes 9", 1),
+        ("bench", 1),
+        ("node x", 1),
+        ("events --frob", 64),
+        ("lrmd --processes 0", 64),
+        ("pcsd x", 64),
+        ("agent", 2),
+    ] {
+        let answer = systole(home.path(), &line.split(' ').collect::<Vec<_>>());
+        assert_eq!(answer.status.code(), Some(status), "{line}");
+        assert!(answer.stdout.is_empty() && !answer.stderr.is_empty(), "{line}");
+    }
+}
+
+#[test]
+fn completion_offers_the_commands_for_people() {
+    let script =
+        String::from_utf8(systole(Path::new("/"), &["completion", "bash"]).stdout).unwrap();
+    assert!(
+        script.contains("move-over")
+            && script.contains("--balancer")
+            && !script.contains("op-runner")
+    );
 }

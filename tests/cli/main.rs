@@ -38,6 +38,8 @@ mod old_spellings;
 mod order_of_pairs;
 mod own_values;
 mod plan;
+#[path = "../common/program.rs"]
+mod program;
 mod properties;
 mod recorded;
 mod report_tool;

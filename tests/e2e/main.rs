@@ -34,9 +34,12 @@ mod imported;
 mod isolation;
 mod keeping;
 mod large;
+mod moving;
 mod on_disk;
 mod own_agents;
 mod partition;
+#[path = "../common/program.rs"]
+mod program;
 mod quorum;
 mod shared_disk;
 mod steps;
@@ -70,6 +73,7 @@ struct Story {
 
 fn stories() -> Vec<Story> {
     let rooms = [
+        moving::STORIES,
         tutorial::STORIES,
         clients::STORIES,
         commands::STORIES,
@@ -117,8 +121,11 @@ fn main() -> ExitCode {
         return inside(&name.to_string_lossy());
     }
     let mut arguments = Arguments::from_args();
-    // every story wants the whole machine
-    arguments.test_threads = Some(1);
+    // The stories mostly wait, but an unoptimised program wants the whole machine.
+    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    let at_once =
+        if std::env::var_os("SYSTOLE_PROGRAM").is_some() { (cores + 1).min(8) } else { 1 };
+    arguments.test_threads.get_or_insert(at_once);
     let missing = world::missing();
     let check = Trial::test("the_journal_notices_what_is_active_twice", || {
         lab::journal::check_the_check().map_err(|trouble| Failed::from(trouble.to_string()))
@@ -141,6 +148,7 @@ fn main() -> ExitCode {
                     .or_else(|| alerts::missing(name))
                     .or_else(|| imported::missing(name))
                     .or_else(|| own_agents::missing(name))
+                    .or_else(|| moving::missing(name))
             };
             let missing = missing.clone().or_else(needed);
             Trial::ignorable_test(name, move || match missing {
@@ -158,7 +166,8 @@ fn main() -> ExitCode {
 
 /// Tells one story in a new lab; what went wrong comes back in a file.
 fn enter(name: &str) -> Result<(), Failed> {
-    let report = std::env::temp_dir().join(format!("systole-e2e-{}.report", std::process::id()));
+    let report =
+        std::env::temp_dir().join(format!("systole-e2e-{}-{name}.report", std::process::id()));
     let ended = std::env::current_exe().and_then(|program| {
         std::fs::write(&report, "")?;
         lab::enter::run_inside(

@@ -6,6 +6,7 @@ use crate::world::{Told, World, want};
 pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_full_log_ends_no_daemon_and_nothing_runs_twice", || World::tell_formed(2, 1, full_log)),
     ("the_newest_configuration_of_pacemaker_is_taken_over", || World::tell(2, 1, taken_over)),
+    ("deleted_files_are_written_again", || World::tell_formed(2, 1, deleted_files)),
     ("the_settings_of_a_host_take_effect_when_its_daemons_start", || {
         World::tell_formed(2, 1, settings)
     }),
@@ -99,4 +100,32 @@ fn settings(world: &mut World) -> Told {
     world.does(0, "pcs resource create web ocf:systole:check command=true")?;
     world.wait("details of the executor", || Ok(world.log(1).contains("DEBUG lrmd")))?;
     want(!world.log(0).contains("DEBUG"), || "the other host logs details, too".to_owned())
+}
+
+fn deleted_files(world: &mut World) -> Told {
+    world.does(0, "pcs resource create before ocf:test:journal --wait")?;
+    let files = "stat -c '%n %a %U' /etc/corosync/* /var/lib/pacemaker/cib/raft";
+    for node in 0..2 {
+        let listed = world.does(node, files)?.stdout;
+        world.does(
+            node,
+            "rm -rf /etc/corosync/corosync.conf /etc/corosync/authkey /var/lib/pacemaker/cib",
+        )?;
+        world.until(node, files, "the same files", |said| said.stdout == listed)?;
+    }
+    world.until_says(
+        0,
+        "pcs status",
+        &["/etc/corosync/corosync.conf", "the log of the configuration was deleted"],
+    )?;
+    world.does(0, "pcs resource create after ocf:test:journal --wait")?;
+    world.does(0, "pcs cluster stop --all")?;
+    // Only the log can have the configuration now.
+    for node in 0..2 {
+        world.does(node, "rm -f /var/lib/pacemaker/cib/cib*")?;
+    }
+    world.cluster.start_all()?;
+    world.started(0, "before")?;
+    world.started(0, "after")?;
+    world.never_twice()
 }

@@ -110,7 +110,7 @@ impl World {
         let noted = journal.clone();
         // a journal that cannot be written has the story fail anyway
         let power = PowerSwitch::install(&directory, move |host| drop(noted.lost(host)))?;
-        let program = PathBuf::from(env!("CARGO_BIN_EXE_systole"));
+        let program = PathBuf::from(crate::program::path());
         let cluster = match Cluster::boot(plan, &program, &directory) {
             Ok(cluster) => cluster,
             Err(error) => {

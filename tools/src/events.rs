@@ -8,23 +8,23 @@ use serde_json::Value;
 
 use client::live::Live;
 
-const USAGE: &str = "usage: systole events [--json | --text]";
+/// The options of `systole events`.
+#[derive(Debug, clap::Args)]
+pub struct Options {
+    /// Print a JSON object for each new event; the default in a pipe
+    #[arg(long, conflicts_with = "text")]
+    json: bool,
+    /// Print sentences, beginning with the last events; the default on a terminal
+    #[arg(long)]
+    text: bool,
+}
 
 /// So many events of the past come first.
 const PAST: usize = 10;
 
 /// Follows the journal until the node daemon ends or the pipe closes.
-pub(super) fn run(arguments: &[String]) -> ExitCode {
-    let is_text = match arguments.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
-        [] => std::io::stdout().is_terminal(),
-        ["--json"] => false,
-        ["--text"] => true,
-        ["--help" | "-h"] => {
-            say(USAGE);
-            return ExitCode::Ok;
-        }
-        _ => return complain(USAGE, ExitCode::Usage),
-    };
+pub fn run(options: &Options) -> ExitCode {
+    let is_text = options.text || (!options.json && std::io::stdout().is_terminal());
     let followed = Live::connect("events").and_then(|mut live| {
         if is_text {
             let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));

@@ -25,13 +25,14 @@ mod crm_ticket;
 mod crm_verify;
 mod crmadmin;
 mod daemon_options;
-mod events;
+pub mod events;
 mod external_agent;
 mod fence_built_in;
 pub(crate) mod frame;
 mod iso8601;
 mod list_options;
 mod monitor_keys;
+pub mod move_over;
 pub(crate) mod options;
 mod pacemakerd;
 mod patch_text;
@@ -79,7 +80,6 @@ const TOOLS: &[(&str, Tool)] = &[
     ("crm_simulate", crm_simulate::run),
     ("crm_verify", crm_verify::run),
     ("crmadmin", crmadmin::run),
-    ("events", events::run),
     ("fence_legacy", fence_built_in::run_legacy),
     ("fence_watchdog", fence_built_in::run_watchdog),
     ("iso8601", iso8601::run),

@@ -222,12 +222,8 @@ proptest! {
 
 fn shuffled(element: &Element, seed: u64) -> Element {
     let mut copy = element.clone();
-    let mut state = seed | 1;
-    let mut next = |n: usize| {
-        state =
-            state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        usize::try_from(state >> 33).unwrap_or_default() % n.max(1)
-    };
+    let mut random = fastrand::Rng::with_seed(seed);
+    let mut next = |n: usize| random.usize(..n.max(1));
     if copy.content().iter().any(|c| matches!(c, Content::Text(_))) {
         return copy;
     }

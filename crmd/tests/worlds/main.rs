@@ -36,14 +36,11 @@ const STEP_MS: u64 = 5;
 const RESOURCES: [&str; 4] = ["a", "b", "c", "d"];
 
 /// A generator of numbers that one seed decides.
-struct Dice(u64);
+struct Dice(fastrand::Rng);
 
 impl Dice {
     fn roll(&mut self, below: u64) -> u64 {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        (self.0 >> 11) % below
+        self.0.u64(..below)
     }
 
     fn one_in(&mut self, n: u64) -> bool {
@@ -152,7 +149,7 @@ impl World {
     fn new(scheduler: Scheduler, seed: u64, loud: bool) -> Self {
         let mut world = Self {
             scheduler,
-            dice: Dice(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1),
+            dice: Dice(fastrand::Rng::with_seed(seed)),
             loud,
             now: 1_000,
             lives: 0,

@@ -3,18 +3,16 @@
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
-use std::os::fd::{AsRawFd as _, OwnedFd};
 
+use exec::netlink::{Protocol, Socket, unreadable};
 use netlink_packet_core::{
-    DecodeError, DefaultNla, Emitable, NLA_F_NESTED, NLM_F_ACK, NLM_F_DUMP, NLM_F_REQUEST,
-    NetlinkMessage, NetlinkPayload, NlasIterator, ParseableParametrized,
+    DecodeError, DefaultNla, Emitable, NLA_F_NESTED, NLM_F_ACK, NLM_F_DUMP, NlasIterator,
+    ParseableParametrized,
 };
 use netlink_packet_generic::ctrl::nlas::GenlCtrlAttrs;
 use netlink_packet_generic::ctrl::{GenlCtrl, GenlCtrlCmd};
 use netlink_packet_generic::{GenlFamily, GenlHeader, GenlMessage};
 use nix::errno::Errno;
-use nix::sys::socket::SockProtocol::NetlinkGeneric;
-use nix::sys::socket::{self, AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockType};
 
 /// The attributes of an answer.
 pub(super) type Attributes = BTreeMap<u16, Vec<u8>>;
@@ -76,32 +74,29 @@ fn bytes(attributes: &[DefaultNla]) -> Vec<u8> {
 pub(super) fn attributes(bytes: &[u8]) -> io::Result<Attributes> {
     let parts = NlasIterator::new(bytes);
     parts
-        .map(|part| part.map(|part| (part.kind(), part.value().to_vec())).map_err(strange))
+        .map(|part| part.map(|part| (part.kind(), part.value().to_vec())).map_err(unreadable))
         .collect()
-}
-
-fn strange(error: DecodeError) -> io::Error {
-    io::Error::new(
-        io::ErrorKind::InvalidData,
-        format!("the kernel's answer cannot be read: {error}"),
-    )
 }
 
 /// A connection to the kernel's balancer.
 #[derive(Debug)]
 pub(super) struct Connection {
-    socket: OwnedFd,
+    socket: Socket,
     family: u16,
 }
 
 impl Connection {
     /// Connects; the kernel loads its module. `None` where it has none.
     pub(super) fn open() -> io::Result<Option<Self>> {
-        let (kind, flags) = (SockType::Raw, SockFlag::SOCK_CLOEXEC);
-        let socket = match socket::socket(AddressFamily::Netlink, kind, flags, NetlinkGeneric) {
-            Ok(socket) => socket,
-            Err(Errno::EPROTONOSUPPORT | Errno::EAFNOSUPPORT) => return Ok(None),
-            Err(error) => return Err(error.into()),
+        let is_missing = |error: &io::Error| {
+            matches!(
+                error.raw_os_error().map(Errno::from_raw),
+                Some(Errno::EPROTONOSUPPORT | Errno::EAFNOSUPPORT)
+            )
+        };
+        let socket = match Socket::open(Protocol::NetlinkGeneric) {
+            Err(error) if is_missing(&error) => return Ok(None),
+            socket => socket?,
         };
         let nlas = vec![GenlCtrlAttrs::FamilyName(Payload::family_name().to_owned())];
         let question = GenlCtrl { cmd: GenlCtrlCmd::GetFamily, nlas };
@@ -135,35 +130,13 @@ impl Connection {
 }
 
 /// Sends a message, and returns what comes until its end is told.
-fn exchange<P>(socket: &OwnedFd, message: GenlMessage<P>, flags: u16) -> io::Result<Vec<P>>
+fn exchange<P>(socket: &Socket, message: GenlMessage<P>, flags: u16) -> io::Result<Vec<P>>
 where
     P: GenlFamily + Emitable + ParseableParametrized<[u8], GenlHeader> + Clone + Debug,
 {
-    let mut message = NetlinkMessage::from(message);
-    message.header.flags = NLM_F_REQUEST | flags;
-    message.finalize();
-    let mut bytes = vec![0; message.buffer_len()];
-    message.serialize(&mut bytes);
-    socket::sendto(socket.as_raw_fd(), &bytes, &NetlinkAddr::new(0, 0), MsgFlags::empty())?;
     let mut found = Vec::new();
-    let mut buffer = vec![0; 65_536];
-    loop {
-        let length = socket::recv(socket.as_raw_fd(), &mut buffer, MsgFlags::empty())?;
-        let mut rest = &buffer[..length];
-        while !rest.is_empty() {
-            let answer = NetlinkMessage::<GenlMessage<P>>::deserialize(rest).map_err(strange)?;
-            // messages are aligned to four bytes
-            let next = usize::try_from(answer.header.length).unwrap_or(0).next_multiple_of(4);
-            rest = rest.get(next.max(4)..).unwrap_or_default();
-            match answer.payload {
-                NetlinkPayload::Done(_) => return Ok(found),
-                NetlinkPayload::Error(error) if error.code.is_some() => return Err(error.to_io()),
-                NetlinkPayload::Error(_) => return Ok(found),
-                NetlinkPayload::InnerMessage(message) => found.push(message.payload),
-                _ => {}
-            }
-        }
-    }
+    socket.request(message, flags, |reply: GenlMessage<P>| found.push(reply.payload))?;
+    Ok(found)
 }
 
 #[cfg(test)]

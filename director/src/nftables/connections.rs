@@ -3,11 +3,9 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::os::fd::{AsRawFd as _, OwnedFd};
 
-use netlink_packet_core::{
-    DefaultNla, NLM_F_ACK, NLM_F_DUMP, NLM_F_REQUEST, NetlinkMessage, NetlinkPayload,
-};
+use exec::netlink::{Protocol, Socket};
+use netlink_packet_core::{DefaultNla, NLM_F_ACK, NLM_F_DUMP};
 use netlink_packet_netfilter::conntrack::{
     ConntrackAttribute, ConntrackMessage, IPTuple, ProtoInfo, ProtoInfoTCP, ProtoTuple, Status,
     Tuple,
@@ -15,7 +13,6 @@ use netlink_packet_netfilter::conntrack::{
 use netlink_packet_netfilter::{
     NetfilterHeader, NetfilterMessage, NetfilterMessageInner, NetfilterProtoFamily,
 };
-use nix::sys::socket::{self, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType};
 
 use crate::core::{Place, Settings, VirtualAddress, protocol_number};
 
@@ -54,13 +51,16 @@ pub(crate) fn end(settings: &Settings, gone: &[Place]) -> io::Result<()> {
         gone.iter()
             .any(|gone| gone.ip == server.ip() && gone.port.is_none_or(|p| p == server.port()))
     };
-    let kernel = open()?;
+    let kernel = Socket::open(Protocol::NetlinkNetFilter)?;
     for connection in ours(settings)?.into_iter().filter(|c| is_gone(c.server)) {
         let message =
             ConntrackMessage::Delete(vec![ConntrackAttribute::CtaTupleOrig(connection.key)]);
-        send(&kernel, connection.family, message, NLM_F_ACK)?;
         // one that has ended by itself meanwhile is fine
-        let _answer = socket::recv(kernel.as_raw_fd(), &mut [0; 4096], MsgFlags::empty())?;
+        let _answer = kernel.request(
+            request(connection.family, message),
+            NLM_F_ACK,
+            drop::<NetfilterMessage>,
+        );
     }
     Ok(())
 }
@@ -92,62 +92,30 @@ fn ours(settings: &Settings) -> io::Result<Vec<Connection>> {
     Ok(all)
 }
 
-fn open() -> io::Result<OwnedFd> {
-    let (family, protocol) = (socket::AddressFamily::Netlink, SockProtocol::NetlinkNetFilter);
-    Ok(socket::socket(family, SockType::Raw, SockFlag::SOCK_CLOEXEC, protocol)?)
-}
-
-fn send(
-    kernel: &OwnedFd,
-    family: NetfilterProtoFamily,
-    message: ConntrackMessage,
-    flags: u16,
-) -> io::Result<()> {
-    let message = NetfilterMessage::new(NetfilterHeader::new(family, 0, 0), message);
-    let mut message = NetlinkMessage::from(message);
-    message.header.flags = NLM_F_REQUEST | flags;
-    message.finalize();
-    let mut bytes = vec![0; message.buffer_len()];
-    message.serialize(&mut bytes);
-    socket::sendto(kernel.as_raw_fd(), &bytes, &NetlinkAddr::new(0, 0), MsgFlags::empty())?;
-    Ok(())
+fn request(family: NetfilterProtoFamily, message: ConntrackMessage) -> NetfilterMessage {
+    NetfilterMessage::new(NetfilterHeader::new(family, 0, 0), message)
 }
 
 /// Returns the connections whose destination was translated. The others, those of our own checks among them, can be a
 /// hundred thousand.
 fn list(family: NetfilterProtoFamily) -> io::Result<Vec<Connection>> {
-    let kernel = open()?;
+    let kernel = Socket::open(Protocol::NetlinkNetFilter)?;
     // an older kernel tells of all connections
     let bits = Status::DstNat;
     let mask = DefaultNla::new(STATUS_MASK, bits.bits().to_be_bytes().to_vec());
     let filter = vec![ConntrackAttribute::CtaStatus(bits), ConntrackAttribute::Other(mask)];
-    send(&kernel, family, ConntrackMessage::Get(filter), NLM_F_DUMP)?;
     let mut found = Vec::new();
-    let mut buffer = vec![0; 65_536];
-    loop {
-        let length = socket::recv(kernel.as_raw_fd(), &mut buffer, MsgFlags::empty())?;
-        let mut rest = &buffer[..length];
-        while !rest.is_empty() {
-            let strange = |why: String| io::Error::new(io::ErrorKind::InvalidData, why);
-            let message = NetlinkMessage::<NetfilterMessage>::deserialize(rest)
-                .map_err(|error| strange(format!("a connection cannot be read: {error}")))?;
-            // messages are aligned to four bytes
-            let next = usize::try_from(message.header.length).unwrap_or(0).next_multiple_of(4);
-            rest = rest.get(next.max(4)..).unwrap_or_default();
-            match message.payload {
-                NetlinkPayload::Done(_) => return Ok(found),
-                NetlinkPayload::Error(error) if error.code.is_some() => return Err(error.to_io()),
-                NetlinkPayload::InnerMessage(message) => {
-                    if let NetfilterMessageInner::Conntrack(ConntrackMessage::New(attributes)) =
-                        message.inner
-                    {
-                        found.extend(connection(family, attributes));
-                    }
-                }
-                _ => {}
+    kernel.request(
+        request(family, ConntrackMessage::Get(filter)),
+        NLM_F_DUMP,
+        |reply: NetfilterMessage| {
+            if let NetfilterMessageInner::Conntrack(ConntrackMessage::New(attributes)) = reply.inner
+            {
+                found.extend(connection(family, attributes));
             }
-        }
-    }
+        },
+    )?;
+    Ok(found)
 }
 
 fn connection(

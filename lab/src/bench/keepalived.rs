@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::steps::{PATIENCE, lose_power};
 use crate::cluster::Cluster;
-use crate::face::note;
 use crate::hosts::LabError;
 
 /// The address that keepalived serves.
@@ -13,13 +12,6 @@ pub(super) const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 101);
 
 /// The priorities of the preferred host and of the other one.
 pub(super) const PRIORITIES: [u32; 2] = [101, 100];
-
-/// Installs keepalived if it is missing.
-pub(super) fn install() {
-    if let Err(error) = crate::install::install(&["keepalived"]) {
-        note(&format!("keepalived is not measured: {}", model::with_causes(&error)));
-    }
-}
 
 pub(super) fn is_installed() -> bool {
     crate::enter::find_program("keepalived").is_some()

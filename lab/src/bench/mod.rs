@@ -11,60 +11,34 @@ mod options;
 mod steps;
 mod table;
 
-use std::ffi::OsString;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use options::Options;
-pub(crate) use steps::until_idle;
+pub use options::Arguments;
+use options::{Benchmark, Options};
+pub use steps::until_idle;
 use steps::{PATIENCE, all_started, dummies, serve_address};
-pub(crate) use table::Table;
+pub use table::{Figures, Table};
 
 use crate::cluster::{Cluster, ClusterPlan};
 use crate::enter;
-use crate::face::{Command, note, pause};
+use crate::face::{note, own_arguments, pause, run_in_lab};
 use crate::hosts::LabError;
 use crate::power::PowerSwitch;
 
 /// How long the fence agent takes.
 const AGENT_TIME: Duration = Duration::from_millis(50);
 
-const USAGE: &str = "usage: systole bench WHAT [--nodes N] [--runs N] [--json]
-
-  failover    outage of an address after power loss of its holder, and by `pcs node standby`
-  formation   `pcs cluster start --all` until all nodes are online with a DC
-  commands    time of single commands
-  memory      PSS of all our processes on an idle node
-  scale       1,000 resources pushed at once, until all are started
-  monitors    processor time for the monitors of 1,000 addresses on one node
-  journal     processor time of a node that keeps 50 events a second
-  balancer    processor time for the checks of 2,000 real servers each second; loss of a server and of a
-              director, beside keepalived, which is installed with apt-get
-
-  --nodes N          hosts, 2 to 16 (default 3)
-  --runs N           repetitions (default 10)
-  --token MS|default what `token` corosync.conf says (default 1000; balancer: 3000)
-  --agents WHICH     installed (the distribution's, where it has them) or own
-  --holder WHICH     failover: whose power is lost: any, dc, other (not the DC)
-  --fencing          failover: the lost node is fenced first, by an agent that takes 50 ms
-  --keepalived MS    failover: also measure keepalived, which advertises every MS milliseconds; it is
-                     installed with apt-get
-  --resources N      scale, monitors, balancer: how many; commands: so many more run meanwhile (default 0)
-  --monitors SECONDS scale, commands, monitors: from one monitor of such a resource to the next (default 30)
-  --json             one JSON object instead of a table
-";
-
-const COMMAND: Command = Command { name: "bench", usage: USAGE, keep_failed: true };
-
 /// Runs a benchmark: `systole bench WHAT`.
-pub fn main(arguments: &[OsString]) -> ExitCode {
-    let options = options::options(arguments);
-    let compares =
-        |options: &Options| options.what == "balancer" || options.keepalived_interval.is_some();
-    if options.as_ref().is_ok_and(compares) && !enter::is_inside() {
-        keepalived::install();
+pub fn main(arguments: &Arguments) -> ExitCode {
+    let options = Options::from(arguments);
+    let compares = options.what == Benchmark::Balancer || options.keepalived_interval.is_some();
+    if compares && !enter::is_inside() && !keepalived::is_installed() {
+        note(
+            "keepalived is not installed, so it is not measured; on Debian: apt-get install keepalived",
+        );
     }
-    COMMAND.run(arguments, options, |options| inside(options).map(|()| true))
+    run_in_lab(&own_arguments(), true, || inside(&options).map(|()| true))
 }
 
 fn inside(options: &Options) -> Result<(), LabError> {
@@ -100,18 +74,18 @@ fn inside(options: &Options) -> Result<(), LabError> {
 
 fn measure(mut cluster: Cluster, options: &Options) -> Result<(), LabError> {
     let mut table = Table::default();
-    if options.what != "balancer" {
+    if options.what != Benchmark::Balancer {
         cluster.set_up("bench")?;
     }
-    match options.what.as_str() {
-        "failover" => failover::failover(&mut cluster, options, &mut table)?,
-        "formation" => formation(&cluster, options, &mut table)?,
-        "commands" => commands::run(&cluster, options, &mut table)?,
-        "memory" => memory(&cluster, options, &mut table)?,
-        "monitors" => monitors::run(&cluster, options, &mut table)?,
-        "journal" => journal::run(&cluster, options, &mut table)?,
-        "balancer" => balancer::run(&mut cluster, options, &mut table)?,
-        _ => scale(&cluster, options, &mut table)?,
+    match options.what {
+        Benchmark::Failover => failover::failover(&mut cluster, options, &mut table)?,
+        Benchmark::Formation => formation(&cluster, options, &mut table)?,
+        Benchmark::Commands => commands::run(&cluster, options, &mut table)?,
+        Benchmark::Memory => memory(&cluster, options, &mut table)?,
+        Benchmark::Monitors => monitors::run(&cluster, options, &mut table)?,
+        Benchmark::Journal => journal::run(&cluster, options, &mut table)?,
+        Benchmark::Balancer => balancer::run(&mut cluster, options, &mut table)?,
+        Benchmark::Scale => scale(&cluster, options, &mut table)?,
     }
     table.print(options);
     Ok(())

@@ -1,14 +1,104 @@
-//! What a benchmark is asked to measure.
+//! The command line of `systole bench`, and the settings that follow from it.
 
-use std::ffi::OsString;
 use std::time::Duration;
 
-use crate::arguments::{Arguments, parse_number};
+use clap::{ValueEnum, value_parser};
+
+/// The options of `systole bench`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct Arguments {
+    /// What to measure
+    what: Benchmark,
+    /// Hosts, 2 to 16
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u8).range(2..=16))]
+    nodes: u8,
+    /// Repetitions, 1 to 100
+    #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u8).range(1..=100))]
+    runs: u8,
+    /// The token in corosync.conf [default: 1000; balancer: 3000]
+    #[arg(long, value_name = "MS|default", value_parser = Token::parse)]
+    token: Option<Token>,
+    /// Which resource agents run
+    #[arg(long, value_enum, default_value_t = Agents::Installed)]
+    agents: Agents,
+    /// failover: which node loses its power
+    #[arg(long, value_enum, default_value_t = Holder::Any)]
+    holder: Holder,
+    /// failover: fence the lost node first, by an agent that takes 50 ms
+    #[arg(long)]
+    fencing: bool,
+    /// failover: also measure an installed keepalived that advertises every MS milliseconds
+    #[arg(long, value_name = "MS", value_parser = value_parser!(u64).range(10..=40_000))]
+    keepalived: Option<u64>,
+    /// scale, monitors, balancer: how many resources; commands: how many more run meanwhile
+    #[arg(long, value_name = "N")]
+    resources: Option<u32>,
+    /// scale, commands, monitors: the monitor interval of those resources
+    #[arg(long, value_name = "SECONDS", default_value_t = 30)]
+    monitors: u32,
+    /// Print one JSON object instead of a table
+    #[arg(long)]
+    json: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Benchmark {
+    /// Outage of an address after a power loss of its node, and by `pcs node standby`
+    Failover,
+    /// `pcs cluster start --all` until all nodes are online with a DC
+    Formation,
+    /// Time of single commands
+    Commands,
+    /// PSS of all our processes on an idle node
+    Memory,
+    /// 1,000 resources pushed at once, until all are started
+    Scale,
+    /// Processor time for the monitors of 1,000 addresses on one node
+    Monitors,
+    /// Processor time of a node that keeps 50 events a second
+    Journal,
+    /// Checks of 2,000 real servers, loss of a server and of a director; beside keepalived if it is installed
+    Balancer,
+}
+
+impl std::fmt::Display for Benchmark {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.to_possible_value().map_or(Ok(()), |value| f.write_str(value.get_name()))
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Agents {
+    /// Those of the distribution, where it has them
+    Installed,
+    /// Those that are built into Systole
+    Own,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Holder {
+    /// Whichever holds the address
+    Any,
+    /// The DC
+    Dc,
+    /// A node that is not the DC
+    Other,
+}
+
+/// A token in milliseconds, or none for the default of the machine.
+#[derive(Clone, Copy, Debug)]
+struct Token(Option<u64>);
+
+impl Token {
+    fn parse(text: &str) -> Result<Self, std::num::ParseIntError> {
+        (text != "default").then(|| text.parse()).transpose().map(Self)
+    }
+}
 
 /// What is measured and how.
 #[derive(Clone, Debug)]
 pub(crate) struct Options {
-    pub(crate) what: String,
+    pub(crate) what: Benchmark,
     pub(crate) nodes: u8,
     pub(crate) runs: u8,
     pub(crate) token_ms: Option<u64>,
@@ -22,101 +112,41 @@ pub(crate) struct Options {
     pub(crate) json: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Holder {
-    Any,
-    Dc,
-    Other,
-}
-
-/// Reads the command line.
-pub(super) fn options(arguments: &[OsString]) -> Result<Options, String> {
-    let mut words = Arguments::new(arguments);
-    let mut token = None;
-    let mut options = Options {
-        what: String::new(),
-        nodes: 3,
-        runs: 10,
-        token_ms: None,
-        own_agents: false,
-        holder: Holder::Any,
-        fencing: false,
-        keepalived_interval: None,
-        resources: None,
-        monitors_s: 30,
-        json: false,
-    };
-    while let Some(word) = words.next_word() {
-        match word.as_str() {
-            "--nodes" => options.nodes = parse_number(&words.value("--nodes")?, 2, 16)?,
-            "--runs" => options.runs = parse_number(&words.value("--runs")?, 1, 100)?,
-            "--json" => options.json = true,
-            "--fencing" => options.fencing = true,
-            "--keepalived" => {
-                let value = words.value("--keepalived")?;
-                let ms = value.parse().ok().filter(|ms| (10..=40_000).contains(ms));
-                let ms =
-                    ms.ok_or_else(|| format!("`{value}` is no interval from 10 to 40000 ms"))?;
-                options.keepalived_interval = Some(Duration::from_millis(ms));
-            }
-            "--token" => {
-                let value = words.value("--token")?;
-                token = Some(match value.as_str() {
-                    "default" => None,
-                    number => Some(number.parse().map_err(|_| format!("`{number}` is no token"))?),
-                });
-            }
-            "--agents" => match words.value("--agents")?.as_str() {
-                "installed" => options.own_agents = false,
-                "own" => options.own_agents = true,
-                other => return Err(format!("`{other}`: agents are installed or own")),
-            },
-            "--holder" => match words.value("--holder")?.as_str() {
-                "any" => options.holder = Holder::Any,
-                "dc" => options.holder = Holder::Dc,
-                "other" => options.holder = Holder::Other,
-                other => return Err(format!("`{other}`: the holder is any, dc or other")),
-            },
-            "--resources" => {
-                let value = words.value("--resources")?;
-                let number =
-                    value.parse().map_err(|_| format!("`{value}` is no number of resources"))?;
-                options.resources = Some(number);
-            }
-            "--monitors" => {
-                let value = words.value("--monitors")?;
-                let number =
-                    value.parse().map_err(|_| format!("`{value}` is no number of seconds"))?;
-                options.monitors_s = number;
-            }
-            "--help" | "-h" => return Err(String::new()),
-            what if !what.starts_with('-') && options.what.is_empty() => {
-                options.what = what.to_owned();
-            }
-            other => return Err(format!("`{other}` is no option of the benchmarks")),
+impl From<&Arguments> for Options {
+    fn from(given: &Arguments) -> Self {
+        let is_balancer = given.what == Benchmark::Balancer;
+        let default_token_ms = if is_balancer { 3000 } else { 1000 };
+        Self {
+            what: given.what,
+            // two of ours and two for keepalived
+            nodes: if is_balancer { 4 } else { given.nodes },
+            runs: given.runs,
+            token_ms: given.token.map_or(Some(default_token_ms), |token| token.0),
+            own_agents: given.agents == Agents::Own,
+            holder: given.holder,
+            fencing: given.fencing,
+            keepalived_interval: given.keepalived.map(Duration::from_millis),
+            resources: given.resources,
+            monitors_s: given.monitors,
+            json: given.json,
         }
     }
-    let known =
-        ["failover", "formation", "commands", "memory", "scale", "monitors", "journal", "balancer"];
-    if !known.contains(&options.what.as_str()) {
-        return Err(format!("name one of {}", known.join(", ")));
-    }
-    let is_balancer = options.what == "balancer";
-    options.token_ms = token.unwrap_or(Some(if is_balancer { 3000 } else { 1000 }));
-    if is_balancer {
-        // two of ours and two for keepalived
-        options.nodes = 4;
-    }
-    Ok(options)
 }
 
 #[cfg(test)]
 mod tests {
+    use clap::{Args as _, FromArgMatches as _};
+
     use super::*;
+
+    fn read(words: &[&str]) -> Result<Options, String> {
+        let command = Arguments::augment_args(clap::Command::new("bench").no_binary_name(true));
+        let matches = command.try_get_matches_from(words).map_err(|error| error.to_string())?;
+        Ok(Options::from(&Arguments::from_arg_matches(&matches).unwrap()))
+    }
 
     #[test]
     fn options_are_checked() {
-        let read = |words: &[&str]| options(&words.iter().map(OsString::from).collect::<Vec<_>>());
         let made = read(&["failover", "--nodes", "2", "--token", "default"]).unwrap();
         assert_eq!((made.nodes, made.token_ms, made.resources), (2, None, None));
         let made = read(&["commands", "--resources", "7", "--monitors", "3600"]).unwrap();

@@ -74,7 +74,7 @@ pub(crate) fn lose_power(
     Ok(outage.length)
 }
 
-pub(crate) fn until_idle(cluster: &Cluster, observer: usize) -> Result<(), LabError> {
+pub fn until_idle(cluster: &Cluster, observer: usize) -> Result<(), LabError> {
     cluster.must(observer, "crm_resource --wait --timeout=60s").map(drop)
 }
 

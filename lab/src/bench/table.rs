@@ -9,16 +9,16 @@ use crate::face::out;
 
 /// Figures of one kind, in the order they were taken.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Figures {
+pub struct Figures {
     all: Vec<f64>,
 }
 
 impl Figures {
-    pub(crate) fn add_ms(&mut self, time: Duration) {
+    pub fn add_ms(&mut self, time: Duration) {
         self.all.push((time.as_secs_f64() * 100_000.0).round() / 100.0);
     }
 
-    pub(crate) fn add(&mut self, figure: f64) {
+    pub fn add(&mut self, figure: f64) {
         self.all.push(figure);
     }
 
@@ -40,12 +40,12 @@ impl Figures {
 
 /// A table of figures by name, in the order they came.
 #[derive(Debug, Default)]
-pub(crate) struct Table {
+pub struct Table {
     rows: Vec<(String, Figures)>,
 }
 
 impl Table {
-    pub(crate) fn row(&mut self, name: &str) -> &mut Figures {
+    pub fn row(&mut self, name: &str) -> &mut Figures {
         if let Some(at) = self.rows.iter().position(|(known, _)| known == name) {
             return &mut self.rows[at].1;
         }
@@ -85,7 +85,7 @@ impl Table {
         self.print_rows();
     }
 
-    pub(crate) fn print_rows(&self) {
+    pub fn print_rows(&self) {
         out(&format!("  {:<28} {:>10} {:>10} {:>10}  runs", "", "min", "median", "max"));
         for (name, figures) in &self.rows {
             if let Some((min, median, max)) = figures.summary() {

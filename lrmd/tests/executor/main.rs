@@ -24,7 +24,7 @@ use libtest_mimic::{Arguments, Trial};
 fn main() -> ExitCode {
     let words: Vec<OsString> = std::env::args_os().skip(1).collect();
     match words.first().and_then(|word| word.to_str()) {
-        Some("op-runner") => return lrmd::runner::main(&words[1..]),
+        Some("op-runner") => return lrmd::runner::main(words.get(1).map(Into::into)),
         Some("agent") => return agents::main(&words[1..]),
         Some("lrmd") => return bench::lrmd_main(&words[1..]),
         _ => {}
@@ -35,6 +35,11 @@ fn main() -> ExitCode {
         .chain(runner_stories::all())
         .chain(unit_stories::all())
         .map(|story| match (story.lacks)() {
+            Some(lack) if std::env::var_os("SYSTOLE_NO_SKIPS").is_some() => {
+                Trial::test(story.name, move || {
+                    Err(format!("nothing may be skipped here: {lack}").into())
+                })
+            }
             Some(lack) => {
                 let name = format!("{} (skipped: {lack})", story.name);
                 Trial::test(name, || Ok(())).with_ignored_flag(true)

@@ -464,13 +464,12 @@ mod tests {
         for end in 0..whole.len() {
             assert_eq!(Heartbeat::decode(&whole[..end]), Err(DecodeError::Short));
         }
-        let mut noise = 1_u64;
+        let mut noise = fastrand::Rng::with_seed(1);
         for _ in 0..2_000 {
             let mut copy = whole.clone();
             for _ in 0..4 {
-                noise = noise.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-                let at = usize::try_from(noise >> 33).unwrap() % copy.len();
-                copy[at] = noise.to_be_bytes()[4];
+                let at = noise.usize(..copy.len());
+                copy[at] = noise.u8(..);
             }
             drop(Heartbeat::decode(&copy));
         }

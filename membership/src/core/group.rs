@@ -15,7 +15,7 @@ use super::agreement::{self, Choice};
 use super::beat::{Heartbeat, Proposal, ViewStamp, heartbeat_interval_ms};
 use super::event::{Effect, Event, Fault, GroupConf, Identity, PeerChange, Unreadable, Warning};
 use super::peer::{Contact, Heard, Peer};
-use super::pulse::{Pauses, Random, SendBudget, Warned};
+use super::pulse::{Pauses, SendBudget, Warned};
 use super::quorum::{VoteHistory, configured_votes};
 
 /// Lateness of a timer below this is the machine's grain, not a pause.
@@ -46,7 +46,7 @@ pub struct Group {
     /// The highest view number this node was in or proposed.
     highest: u64,
     history: VoteHistory,
-    random: Random,
+    random: fastrand::Rng,
     budget: SendBudget,
     sequence: u64,
     last_sent: Option<Heartbeat>,
@@ -92,7 +92,7 @@ impl Group {
             proposal: Proposal::default(),
             highest: me.last_view,
             history: VoteHistory::new(expected),
-            random: Random(me.seed),
+            random: fastrand::Rng::with_seed(me.seed),
             budget: SendBudget::new(now),
             sequence: 0,
             last_sent: None,
@@ -243,7 +243,7 @@ impl Group {
         let (theirs, digest) = (heartbeat.conf_version, heartbeat.conf_digest);
         let random = &mut self.random;
         let token = self.conf.token_ms;
-        let heard = peer.hear(now, link, heartbeat, &self.me, token, || random.next());
+        let heard = peer.hear(now, link, heartbeat, &self.me, token, || random.u64(..));
         let in_view = self.installed.as_ref().is_some_and(|i| i.view.members.contains_key(&from));
         match heard {
             Heard::Nothing => {}

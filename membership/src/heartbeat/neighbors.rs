@@ -8,28 +8,23 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::IpAddr;
-use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
+use std::os::fd::{AsFd, BorrowedFd};
 
-use netlink_packet_core::{
-    NLM_F_DUMP, NLM_F_REQUEST, NetlinkBuffer, NetlinkMessage, NetlinkPayload,
-};
+use exec::netlink::{self, DATAGRAM_BYTES, Protocol, Socket};
+use netlink_packet_core::{NLM_F_DUMP, NetlinkPayload};
 use netlink_packet_route::RouteNetlinkMessage;
 use netlink_packet_route::link::LinkFlags;
 use netlink_packet_route::neighbour::{
     NeighbourAddress, NeighbourAttribute, NeighbourMessage, NeighbourState,
 };
-use nix::sys::socket::{self, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType};
 
 /// The kernel's group of messages about interfaces (`RTMGRP_LINK`).
 const LINK_GROUP: u32 = 1;
 
-/// Room for some messages of the kernel; one about an interface has about 1,500 bytes.
-const BYTES: usize = 32_768;
-
 /// Hears from the kernel which interfaces have a carrier.
 #[derive(Debug)]
 pub(super) struct Neighbors {
-    socket: OwnedFd,
+    socket: Socket,
     /// Whether an interface had a carrier when the kernel last spoke of it.
     carriers: BTreeMap<u32, bool>,
     buffer: Vec<u8>,
@@ -37,11 +32,8 @@ pub(super) struct Neighbors {
 
 impl Neighbors {
     pub(super) fn watch() -> io::Result<Self> {
-        let flags = SockFlag::SOCK_CLOEXEC | SockFlag::SOCK_NONBLOCK;
-        let (family, protocol) = (socket::AddressFamily::Netlink, SockProtocol::NetlinkRoute);
-        let socket = socket::socket(family, SockType::Raw, flags, protocol)?;
-        socket::bind(socket.as_raw_fd(), &NetlinkAddr::new(0, LINK_GROUP))?;
-        Ok(Self { socket, carriers: BTreeMap::new(), buffer: vec![0; BYTES] })
+        let socket = Socket::subscribe(Protocol::NetlinkRoute, LINK_GROUP)?;
+        Ok(Self { socket, carriers: BTreeMap::new(), buffer: vec![0; DATAGRAM_BYTES] })
     }
 
     pub(super) fn fd(&self) -> BorrowedFd<'_> {
@@ -51,17 +43,13 @@ impl Neighbors {
     /// Reads what the kernel said, and has it ask anew for the peers where a carrier is back.
     pub(super) fn refresh(&mut self, peers: impl Iterator<Item = IpAddr> + Clone) {
         let mut buffer = std::mem::take(&mut self.buffer);
-        while let Ok(bytes @ 1..) =
-            socket::recv(self.socket.as_raw_fd(), &mut buffer, MsgFlags::empty())
-        {
-            for answer in self.answers(&buffer[..bytes], peers.clone()) {
+        while let Ok(datagram @ [_, ..]) = self.socket.receive(&mut buffer) {
+            for answer in self.answers(datagram, peers.clone()) {
+                let lists = matches!(answer, RouteNetlinkMessage::GetNeighbour(_));
                 // a question that the kernel does not take leaves things as they are
-                let _sent = socket::sendto(
-                    self.socket.as_raw_fd(),
-                    &encoded(answer),
-                    &NetlinkAddr::new(0, 0),
-                    MsgFlags::empty(),
-                );
+                let _sent = self
+                    .socket
+                    .send::<RouteNetlinkMessage>(answer, if lists { NLM_F_DUMP } else { 0 });
             }
         }
         self.buffer = buffer;
@@ -71,13 +59,12 @@ impl Neighbors {
     /// its unanswered questions for peers are withdrawn. Entries that somebody has set by hand stay.
     fn answers(
         &mut self,
-        mut messages: &[u8],
+        datagram: &[u8],
         peers: impl Iterator<Item = IpAddr> + Clone,
     ) -> Vec<RouteNetlinkMessage> {
         let mut answers = Vec::new();
-        while let Ok(length) = NetlinkBuffer::new_checked(messages).map(|m| m.length() as usize) {
-            let message = NetlinkMessage::<RouteNetlinkMessage>::deserialize(messages);
-            match message.map(|message| message.payload) {
+        for payload in netlink::decode(datagram) {
+            match payload {
                 Ok(NetlinkPayload::InnerMessage(RouteNetlinkMessage::NewLink(link))) => {
                     let has_carrier = link.header.flags.contains(LinkFlags::Running);
                     let before = self.carriers.insert(link.header.index, has_carrier);
@@ -97,8 +84,6 @@ impl Neighbors {
                 }
                 Ok(_) | Err(_) => {}
             }
-            // messages begin at multiples of four bytes
-            messages = messages.get(length.next_multiple_of(4)..).unwrap_or_default();
         }
         answers
     }
@@ -114,16 +99,6 @@ fn address(neighbor: &NeighbourMessage) -> Option<IpAddr> {
     })
 }
 
-fn encoded(message: RouteNetlinkMessage) -> Vec<u8> {
-    let lists = matches!(message, RouteNetlinkMessage::GetNeighbour(_));
-    let mut message = NetlinkMessage::from(message);
-    message.header.flags = if lists { NLM_F_REQUEST | NLM_F_DUMP } else { NLM_F_REQUEST };
-    message.finalize();
-    let mut bytes = vec![0; message.buffer_len()];
-    message.serialize(&mut bytes);
-    bytes
-}
-
 #[cfg(test)]
 mod tests {
     use std::net::Ipv4Addr;
@@ -131,6 +106,10 @@ mod tests {
     use super::*;
     use netlink_packet_route::AddressFamily;
     use netlink_packet_route::link::LinkMessage;
+
+    fn encoded(message: RouteNetlinkMessage) -> Vec<u8> {
+        netlink::encode::<RouteNetlinkMessage>(message, 0)
+    }
 
     fn told(index: u32, flags: LinkFlags) -> Vec<u8> {
         let mut link = LinkMessage::default();

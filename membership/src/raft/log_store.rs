@@ -167,6 +167,7 @@ pub struct LogStore {
     number: u64,
     /// A batch was refused: nothing is written behind it.
     has_failed: bool,
+    restores: u64,
 }
 
 #[derive(Debug)]
@@ -198,7 +199,8 @@ impl LogStore {
             // A file that was not renamed was never part of the log.
             std::fs::remove_file(&leftover).map_err(io("remove", &leftover))?;
         }
-        let mut store = Self { dir, _lock: lock, segment: None, number: 0, has_failed: false };
+        let mut store =
+            Self { dir, _lock: lock, segment: None, number: 0, has_failed: false, restores: 0 };
         let mut recovered = Recovered { state: None, torn: None };
         if let Some(newest) = numbers.last().copied() {
             store.number = newest;
@@ -243,9 +245,40 @@ impl LogStore {
             let path = self.segment.as_ref().map_or(self.dir.clone(), |s| s.path.clone());
             return Err(AppendError::Doubtful { path });
         }
-        let written = self.write(records, sync);
+        let written = self.restore().and_then(|()| self.write(records, sync));
         self.has_failed = written.is_err();
         written
+    }
+
+    /// Writes the log again from its open file if somebody has deleted it.
+    pub fn restore(&mut self) -> Result<(), AppendError> {
+        let is_deleted = |segment: &&mut Segment| matches!(segment.path.try_exists(), Ok(false));
+        let Some(segment) = self.segment.as_mut().filter(is_deleted) else { return Ok(()) };
+        let (dir, temporary) = (&self.dir, segment.path.with_extension("tmp"));
+        let mut bytes = vec![0; usize::try_from(segment.end).unwrap_or(usize::MAX)];
+        let written = segment.file.read_exact_at(&mut bytes, 0).and_then(|()| {
+            files::make_directory(dir.parent().unwrap_or(dir), 0o750, Owner::Cluster)?;
+            files::make_directory(dir, 0o700, Owner::Writer)?;
+            let file = write_new(&temporary, &bytes)?;
+            std::fs::rename(&temporary, &segment.path)?;
+            Ok(file)
+        });
+        segment.file =
+            written.map_err(|source| refused("write again", segment.path.clone(), source))?;
+        (segment.synced, segment.reserved) = (segment.end, segment.end);
+        // The old lock is still held if only the file was deleted.
+        if let Ok(lock) = lock(dir) {
+            self._lock = lock;
+        }
+        files::sync_directory(dir)
+            .map_err(|source| refused("sync the directory", dir.clone(), source))?;
+        self.restores += 1;
+        Ok(())
+    }
+
+    /// Returns how often the log was written again after it had been deleted.
+    pub fn restores(&self) -> u64 {
+        self.restores
     }
 
     fn write(&mut self, records: &[Record], sync: bool) -> Result<Written, AppendError> {

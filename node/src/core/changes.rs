@@ -3,6 +3,7 @@
 use cib::Element;
 use cib::acl::Permissions;
 use cib::edit::{Request, Target};
+use cib::move_over;
 use cib::versions::Version;
 use model::ExitCode;
 
@@ -26,9 +27,15 @@ pub(super) fn make(head: &Element, change: &Change) -> Result<Element, Outcome> 
         ));
     }
     let request = request(change)?;
-    Permissions::of(head, &change.caller.user, &change.caller.groups)
+    let mut document = Permissions::of(head, &change.caller.user, &change.caller.groups)
         .apply(head, &request)
-        .map_err(|error| Outcome::refused(error.code, error.message))
+        .map_err(|error| Outcome::refused(error.code, error.message))?;
+    if move_over::ends_arrival(head, &document) && !change.ends_move {
+        let text = "the plan must be checked before the move from Pacemaker ends: use 'pcs property set maintenance-mode=false'";
+        return Err(Outcome::refused(ExitCode::Unsafe, text));
+    }
+    move_over::normalize(&mut document);
+    Ok(document)
 }
 
 fn request(change: &Change) -> Result<Request, Outcome> {

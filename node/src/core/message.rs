@@ -115,6 +115,8 @@ pub struct Change {
     pub no_children: bool,
     /// The version this change was made from, as `admin_epoch.epoch`; empty = any.
     pub base: String,
+    /// It may end the maintenance mode of a move from Pacemaker: the tool has checked the plan, or is forced.
+    pub ends_move: bool,
 }
 
 /// What a tool can ask for: of the DC, or of its own node daemon where the variant says so.

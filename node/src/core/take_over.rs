@@ -2,6 +2,7 @@
 //! becomes the log's first, as long as nobody has configured anything.
 
 use cib::Element;
+use cib::move_over;
 use cib::versions::Version;
 use membership::raft::Offer;
 use model::ExitCode;
@@ -12,9 +13,15 @@ use super::wishes;
 /// What a node calls its offer when it asks the DC. A DC of an earlier version refuses it.
 pub const ACTION: &str = "take-over";
 
-/// What the controller writes by itself.
-const CONTROLLERS: [&str; 4] =
-    ["have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name"];
+/// The properties that no administrator has set.
+const CONTROLLERS: [&str; 6] = [
+    "have-watchdog",
+    "dc-version",
+    "cluster-infrastructure",
+    "cluster-name",
+    move_over::MARK,
+    move_over::SAVED,
+];
 
 /// Returns a version as peers hear of it.
 pub(super) fn offer(version: Version) -> Offer {
@@ -30,6 +37,7 @@ pub(super) fn make(head: &Element, xml: &str) -> Result<Element, Outcome> {
     let offered = read(xml).map_err(|text| Outcome::refused(ExitCode::DataErr, text))?;
     let mut document = head.clone();
     wishes::adopt(&mut document, &offered);
+    move_over::arrive(&mut document);
     Ok(document)
 }
 

@@ -28,6 +28,8 @@ pub(crate) enum LogDone {
     Failed { seq: u64, error: String },
     /// There was no room for a batch, and now there is.
     RoomAgain,
+    /// The log was deleted, and has been written again.
+    Restored,
 }
 
 /// How often a full disk is looked at.
@@ -52,7 +54,10 @@ pub(crate) fn log_thread(
 ) -> std::io::Result<std_mpsc::Sender<Batch>> {
     let (sender, batches) = std_mpsc::channel::<Batch>();
     std::thread::Builder::new().name("log".to_owned()).spawn(move || {
-        for Batch { seq, records, sync } in batches {
+        let mut restores = 0;
+        while let Some(Batch { seq, records, sync }) =
+            next_batch(&batches, &mut store, &mut restores, &done)
+        {
             let outcome = store.append(&records, sync);
             let is_full = matches!(outcome, Err(AppendError::Full { .. }));
             let said = match outcome {
@@ -80,6 +85,25 @@ pub(crate) fn log_thread(
         }
     })?;
     Ok(sender)
+}
+
+/// Waits for a batch, and meanwhile restores a log that somebody deletes. `reported` counts the restores so far.
+fn next_batch(
+    batches: &std_mpsc::Receiver<Batch>,
+    store: &mut LogStore,
+    reported: &mut u64,
+    done: &mpsc::UnboundedSender<LogDone>,
+) -> Option<Batch> {
+    loop {
+        if std::mem::replace(reported, store.restores()) != store.restores() {
+            done.send(LogDone::Restored).ok()?;
+        }
+        match batches.recv_timeout(super::deleted_files::INTERVAL) {
+            // The next batch reports a failure, and stops the log.
+            Err(std_mpsc::RecvTimeoutError::Timeout) => drop(store.restore()),
+            received => return received.ok(),
+        }
+    }
 }
 
 /// Returns when the disk has room again, or nobody wants to know any more.

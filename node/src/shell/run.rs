@@ -202,6 +202,9 @@ impl Daemon {
                     LogDone::Failed { seq, error } => {
                         self.step(Input::PersistFailed { seq, error });
                     }
+                    LogDone::Restored => self.step(Input::Happened(
+                        "the log of the configuration was deleted while the cluster ran, and has been written again".to_owned(),
+                    )),
                     LogDone::RoomAgain if self.core.is_leaving() => {}
                     LogDone::RoomAgain => return Ok(End::StartAgain),
                 },
@@ -551,6 +554,7 @@ impl Daemon {
                 }
                 Output::Journal(entry) => info::log(&entry),
                 Output::Event(event) => {
+                    self.log_own_failure(&event);
                     self.showing.tell(event.line.clone());
                     self.write(Paper::Event(event.line));
                 }
@@ -581,6 +585,18 @@ impl Daemon {
         }
         for to in snapshots {
             self.step(Input::SnapshotSent { to, delivered: true });
+        }
+    }
+
+    /// Logs a failed operation of this node that the DC has noted, so that `journalctl -u pacemaker` has it here, too.
+    fn log_own_failure(&self, event: &status::events::Event) {
+        let me = self.core.settings().me;
+        let has_failed = event.by != me && event.line.contains(r#""expected":false"#);
+        let failure = has_failed.then(|| event.operation().zip(event.told())).flatten();
+        if let Some((_, told)) =
+            failure.filter(|(operation, told)| operation.node == self.name(me) && !told.is_routine)
+        {
+            tracing::warn!("{}", told.text);
         }
     }
 

@@ -45,6 +45,7 @@ use super::fence_agents::FenceAgents;
 use super::found;
 use super::heartbeats::Heartbeats;
 use super::liveness_checks::LivenessChecks;
+use super::move_over;
 use super::peers::Peers;
 use super::reload::Rereads;
 use super::run::{Daemon, End, scheduler_task};
@@ -73,7 +74,7 @@ const NAMES: [&str; 6] = [
 ];
 
 /// Runs the node daemon: `systole node`.
-pub fn main(arguments: &[std::ffi::OsString]) -> ExitCode {
+pub fn main() -> ExitCode {
     // monitoring looks for processes of the names that it knows
     exec::daemon::begin(c"corosync");
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
@@ -85,9 +86,6 @@ pub fn main(arguments: &[std::ffi::OsString]) -> ExitCode {
     if !host.without_effect.is_empty() {
         let names = host.without_effect.join(", ");
         tracing::warn!("these settings of /etc/default/pacemaker have no effect here: {names}");
-    }
-    if !arguments.is_empty() {
-        return refuse("`systole node` takes no arguments; pcsd or systemd start it");
     }
     if let Err(error) = sbd::unit::check_started(&paths) {
         refuse(&error.to_string());
@@ -107,7 +105,7 @@ pub fn main(arguments: &[std::ffi::OsString]) -> ExitCode {
         let started = start(&paths, host.start_state, large.handle()).await?;
         let Started { daemon, first, papers, lock } = started;
         exec::notify::ready("running");
-        tracing::info!(version = env!("CARGO_PKG_VERSION"), "the node daemon is up");
+        tracing::info!(version = model::version::get(), "the node daemon is up");
         let ended = daemon.run(first).await.map_err(|e| fatal(format!("failed to run: {e}")));
         // Nobody gives it papers any more: it ends when all is written. A daemon that is to be back before the others
         // miss it does not wait: files are replaced whole.
@@ -188,6 +186,12 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let incarnation = next_incarnation(&paths.cib_dir().join("incarnation"))?;
     let salt = random_u64()?;
     close_to_others(paths);
+    let pacemakers_file = move_over::pacemakers_file(&paths.cib_dir());
+    if let Some((_, mark)) = pacemakers_file {
+        move_over::set_log_aside(&paths.cib_dir(), mark, wall_time().secs()).map_err(|e| {
+            fatal(format!("cannot move the former log in {} away: {e}", paths.cib_dir().display()))
+        })?;
+    }
     // the store makes its own directory below this one
     let (store, recovered) =
         LogStore::open(&paths.cib_dir()).map_err(|e| fatal(model::with_causes(&e)))?;
@@ -237,7 +241,16 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         executor_link::forget_authority(&paths.lrmd_socket());
     }
     // before anything of the log is written there
-    let found = found::look(&paths.cib_dir(), is_written || birth.configuration.is_some());
+    let mut found = found::look(&paths.cib_dir(), is_written || birth.configuration.is_some());
+    let attributes = match pacemakers_file {
+        Some(file) => {
+            let saved = move_over::attributes(&file, (me.id, boot), move_over::booted_secs());
+            found.remarks.extend(saved.as_ref().err().map(ToString::to_string));
+            serde_json::to_string(&saved.unwrap_or_default()).ok()
+        }
+        // a new cluster starts without the attributes of a former one
+        None => fs::read_to_string(&attributes_file).ok().filter(|_| !birth.is_marked),
+    };
     let (began, token_ms) = (Instant::now(), heartbeats.token_ms());
     let mut nodelist = nodelist(&conf);
     nodelist.unnamed.entry(me.id).and_modify(|own| *own = Some(host_name));
@@ -257,11 +270,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         found: found.offer.as_ref().map(found::Offer::version),
         // none is the rule
         decisions: fs::read_to_string(paths.cib_dir().join(DECISIONS)).unwrap_or_default(),
-        // a new cluster starts without the attributes of a former one
-        attributes: fs::read_to_string(&attributes_file)
-            .ok()
-            .filter(|_| !birth.is_marked)
-            .unwrap_or_default(),
+        attributes: attributes.unwrap_or_default(),
         may_go_alone: true,
         at_once_bytes: crate::core::work::AT_ONCE_BYTES,
     };
@@ -301,6 +310,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         shown: shown.clone(),
     };
     tokio::spawn(beginning.run(may_link));
+    super::deleted_files::watch(paths, &conf, tool_sender.clone())
+        .map_err(|e| cannot("the thread that restores deleted files", &e))?;
     let _of_tools = large.enter();
     tools::serve(&paths.node_socket(), &paths.uidgid_dir(), tool_sender, shown)
         .map_err(|e| fatal(format!("cannot listen on {}: {e}", paths.node_socket().display())))?;

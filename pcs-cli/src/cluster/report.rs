@@ -30,6 +30,9 @@ const LIMIT: std::time::Duration = std::time::Duration::from_secs(300);
 /// Inputs of the scheduler that are taken, newest first; each says the whole state.
 const INPUTS_MAX: usize = 100;
 
+/// The newest entries of the journal that are taken.
+const JOURNAL_LINES: &str = "--lines=50000";
+
 /// From when to when.
 #[derive(Clone, Copy, Debug)]
 struct Span {
@@ -70,9 +73,17 @@ fn last(text: &str) -> Option<DateTime> {
 
 /// `pcs cluster report [--from T [--to T]] DEST`
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["--force", "--from", "--local", "--to", "--request-timeout"])?;
+    context.supports(&[
+        "--force",
+        "--from",
+        "--local",
+        "--overwrite",
+        "--to",
+        "--request-timeout",
+    ])?;
     let [destination] = words else {
-        return Err(Failure::Usage { area: "cluster", command: "report" });
+        context.explain(&Failure::Usage { area: "cluster", command: "report" });
+        return fail("give one name for the report, such as 'pcs cluster report /tmp/report'");
     };
     if context.has("--to") && !context.has("--from") {
         return fail("Option '--to' needs '--from': from when is to be reported?");
@@ -92,7 +103,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
     let name = destination.strip_suffix(".tar.bz2").unwrap_or(destination);
     let file = format!("{name}.tar.bz2");
-    if Path::new(&file).exists() && !context.force() {
+    if Path::new(&file).exists() && !context.force() && !context.has("--overwrite") {
         return fail(format!("'{file}' already exists, use --force to overwrite"));
     }
     if !hosts::paths().corosync_conf().exists() {
@@ -198,6 +209,9 @@ fn gather(context: &mut Context, span: Span) -> Vec<Packed> {
             add(name, scrubber.scrub(&within(&String::from_utf8_lossy(&both.concat()), span)));
         }
     }
+    if let Some(journal) = journal(span) {
+        add("journal.txt", scrubber.scrub(&journal));
+    }
     let commands: [(&str, &[&str]); 3] = [
         ("status.txt", &["status", "--full"]),
         ("quorum.txt", &["quorum", "status"]),
@@ -212,6 +226,33 @@ fn gather(context: &mut Context, span: Span) -> Vec<Packed> {
         }
     }
     files
+}
+
+/// Returns the system's journal of that time, where the services and the kernel say why they failed.
+fn journal(span: Span) -> Option<String> {
+    let (since, until) = (
+        format!("--since=@{}", span.from.as_second()),
+        format!("--until=@{}", span.to.as_second() + 1),
+    );
+    // With `--since`, only `--reverse` makes `--lines` keep the newest ones in every version of systemd.
+    let options =
+        ["--quiet", "--no-pager", "--reverse", "--output=short-iso-precise", JOURNAL_LINES];
+    let output = std::process::Command::new("journalctl")
+        .args(options)
+        .args([since, until])
+        .output()
+        .ok()?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    // The lines that continue a message are indented.
+    let mut entries: Vec<String> = Vec::new();
+    for line in text.split_inclusive('\n') {
+        match entries.last_mut().filter(|_| line.starts_with(' ')) {
+            Some(entry) => entry.push_str(line),
+            None => entries.push(line.to_owned()),
+        }
+    }
+    entries.reverse();
+    (!entries.is_empty()).then(|| entries.concat())
 }
 
 /// Collects the present and former secrets of this host, because a log may repeat any of them.
@@ -244,7 +285,7 @@ fn without_key(conf: &str) -> String {
 }
 
 fn about_host() -> String {
-    let version = concat!("systole ", env!("CARGO_PKG_VERSION"));
+    let version = format!("systole {}", model::version::get());
     let system = rustix::system::uname();
     let words = [system.sysname(), system.nodename(), system.release(), system.machine()];
     let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();

@@ -203,6 +203,9 @@ impl Context {
             {
                 return crate::without_quorum::decide(self, decisions, &error.chain());
             }
+            if error.code() == model::ExitCode::Unsafe {
+                return fail(error.chain());
+            }
             if error.code() != model::ExitCode::Old {
                 return fail(format!("Unable to update cib\n{}", error.chain()));
             }

@@ -50,7 +50,7 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("cluster", "verify", "[--full]", "Check the configuration"),
     ("cluster", "rename", "<name> [--force] [--skip-offline]", "Rename the cluster, while it is stopped"),
     ("cluster", "doctor", "[--output-format=json|text]", "Look for what could make the cluster fail when it is needed, on all nodes"),
-    ("cluster", "report", "[--from=<time> [--to=<time>]] [--local] [--force] <file>", "Gather all that is needed to understand a problem, from all nodes, in an archive"),
+    ("cluster", "report", "[--from=<time> [--to=<time>]] [--local] [--overwrite] <dest>", "Gather all that is needed to understand a problem, from all nodes, in an archive"),
     ("config", "", "[show] [--show-secrets] [--output-format=cmd|json|text]", "Show all that is configured"),
     ("config", "backup", "[<file>] [--force]", "Write keys, corosync.conf and configuration to an archive, or to stdout"),
     ("config", "restore", "[--local] [<file>]", "Bring the cluster, which must be stopped, back to an archive's state; --local: only this host"),

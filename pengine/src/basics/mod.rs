@@ -3,7 +3,6 @@
 //! Nothing here knows a cluster, so every other folder may use it.
 
 pub(crate) mod entry;
-pub(crate) mod few;
 pub(crate) mod index;
 pub(crate) mod list_sort;
 pub(crate) mod markup;
@@ -15,3 +14,6 @@ pub(crate) mod role;
 pub(crate) mod rules;
 pub(crate) mod task;
 pub(crate) mod values;
+
+/// A list that mostly has one element, and then needs no allocation.
+pub(crate) type Few<T> = smallvec::SmallVec<[T; 1]>;

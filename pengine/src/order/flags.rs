@@ -1,7 +1,7 @@
 //! The fifth phase: orderings become relations of actions, and their consequences are drawn.
 
 use crate::actions::planned::Planned;
-use crate::basics::few::Few;
+use crate::basics::Few;
 use crate::basics::index::{ActionIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task::{self};
@@ -64,7 +64,7 @@ fn firsts(cluster: &mut Cluster, book: &mut Book, ordering: &Ordering) -> Few<Ac
     {
         return found;
     }
-    Few::One(book.simple(cluster, rsc, task, None, true))
+    Few::from_buf([book.simple(cluster, rsc, task, None, true)])
 }
 
 impl Planned {

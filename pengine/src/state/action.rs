@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::basics::few::Few;
+use crate::basics::Few;
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task::Key;
@@ -578,7 +578,7 @@ impl Book {
     /// The actions that a side of an ordering stands for, newest first.
     pub(crate) fn at(&self, point: Point) -> Few<ActionIx> {
         match point {
-            Point::Action(action) => Few::One(action),
+            Point::Action(action) => Few::from_buf([action]),
             Point::Task(resource, task) => self.matching(resource, Key::once(task), None),
         }
     }

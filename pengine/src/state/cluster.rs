@@ -6,7 +6,7 @@ use std::sync::Arc;
 use cib::Element;
 use model::Score;
 
-use crate::basics::few::Few;
+use crate::basics::Few;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::list_sort::compare_names;
 use crate::basics::role::Role;
@@ -454,7 +454,7 @@ impl Cluster {
     /// A resource and all below it, parents first.
     pub(crate) fn family(&self, resource: ResourceIx) -> Few<ResourceIx> {
         if self[resource].children.is_empty() {
-            return Few::One(resource);
+            return Few::from_buf([resource]);
         }
         let mut found = Vec::new();
         let mut stack = vec![resource];
@@ -462,7 +462,7 @@ impl Cluster {
             found.push(next);
             stack.extend(self[next].children.iter().rev());
         }
-        Few::Several(found)
+        Few::from_vec(found)
     }
 
     /// Returns the group that a resource is in, unless it is the first member: that one leads the group.

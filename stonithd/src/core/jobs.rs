@@ -45,7 +45,7 @@ pub(super) struct Jobs {
     call_results: VecDeque<(FencingId, u64, Result<String, String>)>,
     check_results: Vec<CheckResult>,
     last_run: u64,
-    random: u64,
+    random: fastrand::Rng,
 }
 
 #[derive(Clone, Debug)]
@@ -153,7 +153,7 @@ impl Jobs {
             check_results: Vec::new(),
             // The numbers must differ from those of inherited runs.
             last_run: incarnation.0 << 20,
-            random: seed | 1,
+            random: fastrand::Rng::with_seed(seed),
         }
     }
 
@@ -464,12 +464,7 @@ impl Jobs {
         let extra = call.delay_ms.filter(|_| call.action.ends_boot());
         let Some((extra, device)) = extra.zip(context.local_device(&call.device)) else { return 0 };
         let (least, most) = device::delay_ms(&device, &call.target);
-        self.random ^= self.random << 13;
-        self.random ^= self.random >> 7;
-        self.random ^= self.random << 17;
-        extra
-            .saturating_add(least)
-            .saturating_add((self.random >> 11) % (most - least).saturating_add(1))
+        extra.saturating_add(self.random.u64(least..=most))
     }
 }
 

@@ -4,7 +4,7 @@
 //! `cargo test --test differential` runs some seeds of every profile, `SYSTOLE_SEEDS=0..2000` before it
 //! those, `SYSTOLE_SEEDS=17 cargo test --test differential -- groups` just one of one. What differs is shrunk and printed with its seed, and kept as a
 //! file. Without `crm_simulate` the tests say that they are ignored; `SYSTOLE_NO_SKIPS=1` makes that a
-//! failure, `SYSTOLE_ORACLE=PATH` names another program, `SYSTOLE_OURS=PATH` another build of this one.
+//! failure, `SYSTOLE_ORACLE=PATH` names another program, `SYSTOLE_PROGRAM=PATH` another build of this one.
 //!
 //! `simulation` lets both pretend events (`made_events.rs`), carry the plan out on paper and plan again; it
 //! compares what is said and stored.
@@ -270,7 +270,7 @@ enum Verdict {
 
 /// The program that is asked for our own answer.
 fn ours() -> String {
-    std::env::var("SYSTOLE_OURS").unwrap_or_else(|_| env!("CARGO_BIN_EXE_systole").to_owned())
+    std::env::var("SYSTOLE_PROGRAM").unwrap_or_else(|_| env!("CARGO_BIN_EXE_systole").to_owned())
 }
 
 /// Compares what is said and stored after some events. To 2.1.5 a plan may differ that is made then: other profiles

@@ -1,30 +1,23 @@
 //! The only source of chance in a run: small, fast and the same for the same seed.
 
-/// xorshift64*.
+/// A generator that a seed determines.
 #[derive(Clone, Debug)]
-pub struct Chance(u64);
+pub struct Chance(fastrand::Rng);
 
 impl Chance {
     /// Begins the sequence of a seed.
     pub fn new(seed: u64) -> Self {
-        let mut chance = Self(seed.wrapping_add(1).wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1);
-        for _ in 0..8 {
-            chance.number();
-        }
-        chance
+        Self(fastrand::Rng::with_seed(seed))
     }
 
-    /// Returns any number.
+    /// Returns a number that leaves room for sums.
     pub fn number(&mut self) -> u64 {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        self.0.wrapping_mul(0x2545_F491_4F6C_DD1D) >> 8
+        self.below(1 << 56)
     }
 
     /// Returns a number below `limit`.
     pub fn below(&mut self, limit: u64) -> u64 {
-        self.number() % limit.max(1)
+        self.0.u64(..limit.max(1))
     }
 
     /// Returns a number between both, each included.

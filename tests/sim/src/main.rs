@@ -1,26 +1,15 @@
 //! `sim --seeds N --steps M`: runs seeds until all are done, and prints for each that failed the one
 //! line that runs it again.
 
-#![allow(clippy::print_stdout, clippy::print_stderr, reason = "this is a command line")]
+#![allow(clippy::print_stdout, reason = "this is a command line")]
 
 use std::process::ExitCode;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
+use clap::Parser;
 use sim::{Counts, Order, Protection, run};
-
-const USAGE: &str = "\
-Usage: sim [--seeds N | --seed S] [--first S] [--steps M] [--trace] [--break NAME] [--stop]
-
-  --seeds N      run N seeds (default 100), beginning with --first (default 1)
-  --seed S       run one seed
-  --steps M      steps with faults, 40 simulated milliseconds each (default 1000)
-  --trace        print the event log
-  --break NAME   remove a protection on purpose; an unknown name lists all
-  --stop         stop at the first failure
-
-With 100 seeds and 400 steps or more, a count of zero in the report is a failure.";
 
 /// A run of at least so many seeds and steps must reach everything that the report counts.
 const COVERING: (u64, u64) = (100, 400);
@@ -37,55 +26,44 @@ struct Totals {
     counts: Counts,
 }
 
+/// Runs simulated clusters under random faults, and checks their invariants.
+///
+/// With 100 seeds and 400 steps or more, a count of zero in the report is a failure.
+#[derive(Parser)]
+#[command(name = "sim")]
 struct Arguments {
+    /// Run so many seeds
+    #[arg(long, value_name = "N", default_value_t = 100)]
+    seeds: u64,
+    /// Begin with this seed
+    #[arg(long, value_name = "SEED", default_value_t = 1)]
     first: u64,
-    count: u64,
+    /// Run only this seed
+    #[arg(long, conflicts_with_all = ["seeds", "first"])]
+    seed: Option<u64>,
+    /// Steps with faults, 40 simulated milliseconds each
+    #[arg(long, value_name = "N", default_value_t = 1000)]
     steps: u64,
+    /// Print the event log
+    #[arg(long)]
     trace: bool,
+    /// Stop at the first failure
+    #[arg(long)]
     stop: bool,
+    /// Remove a protection on purpose; an unknown name lists them all
+    #[arg(long = "break", value_name = "NAME", value_parser = protection)]
     removed: Option<(String, Protection)>,
 }
 
-fn parse(mut words: impl Iterator<Item = String>) -> Result<Arguments, String> {
-    let mut arguments =
-        Arguments { first: 1, count: 100, steps: 1000, trace: false, stop: false, removed: None };
-    while let Some(word) = words.next() {
-        let mut value = || words.next().ok_or_else(|| format!("{word} needs a value"));
-        let number = |text: String| {
-            text.parse::<u64>().map_err(|_not_a_number| format!("{text} is not a number"))
-        };
-        match word.as_str() {
-            "--seeds" => arguments.count = number(value()?)?,
-            "--first" => arguments.first = number(value()?)?,
-            "--seed" => {
-                arguments.first = number(value()?)?;
-                arguments.count = 1;
-            }
-            "--steps" => arguments.steps = number(value()?)?,
-            "--trace" => arguments.trace = true,
-            "--stop" => arguments.stop = true,
-            "--break" => {
-                let name = value()?;
-                let protection = Protection::named(&name).ok_or_else(|| {
-                    let known: Vec<&str> = Protection::ALL.iter().map(|(name, _)| *name).collect();
-                    format!("no protection is called {name}; there are {}", known.join(", "))
-                })?;
-                arguments.removed = Some((name, protection));
-            }
-            _ => return Err(format!("unknown argument {word}\n\n{USAGE}")),
-        }
-    }
-    Ok(arguments)
+fn protection(name: &str) -> Result<(String, Protection), String> {
+    let found = Protection::named(name).map(|protection| (name.to_owned(), protection));
+    found.ok_or_else(|| format!("use one of {}", Protection::ALL.map(|(name, _)| name).join(", ")))
 }
 
 fn main() -> ExitCode {
-    let arguments = match parse(std::env::args().skip(1)) {
-        Ok(arguments) => arguments,
-        Err(why) => {
-            eprintln!("sim: {why}");
-            return ExitCode::from(64);
-        }
-    };
+    let arguments = Arguments::parse();
+    let (first, count) =
+        arguments.seed.map_or((arguments.first, arguments.seeds), |seed| (seed, 1));
     // a panic in a core is reported as the seed's failure
     if !arguments.trace {
         std::panic::set_hook(Box::new(|_| {}));
@@ -97,10 +75,10 @@ fn main() -> ExitCode {
     let work = || {
         loop {
             let at = next.fetch_add(1, Ordering::Relaxed);
-            if at >= arguments.count {
+            if at >= count {
                 return;
             }
-            let seed = arguments.first + at;
+            let seed = first + at;
             let removed = arguments.removed.as_ref().map(|(_, protection)| *protection);
             if removed.is_some_and(|protection| !protection.matters_to(seed)) {
                 continue;
@@ -127,7 +105,7 @@ fn main() -> ExitCode {
                 flag.unwrap_or_default()
             );
             if arguments.stop {
-                next.store(arguments.count, Ordering::Relaxed);
+                next.store(count, Ordering::Relaxed);
             }
         }
     };

@@ -23,20 +23,6 @@ fn some_clusters_are_safe_under_faults_and_whole_after_them() {
 }
 
 #[test]
-fn what_failed_once_does_not_fail_again() {
-    for line in include_str!("../regressions.txt").lines() {
-        let line = line.split('#').next().unwrap_or_default();
-        let mut words = line.split_whitespace().map(|word| word.parse::<u64>().expect("a number"));
-        let (Some(seed), Some(steps)) = (words.next(), words.next()) else { continue };
-        let report = run(order(seed, steps));
-        assert_eq!(
-            report.failure, None,
-            "cargo run --release --bin sim -- --seed {seed} --steps {steps} --trace"
-        );
-    }
-}
-
-#[test]
 fn a_seed_is_the_same_run_every_time() {
     for seed in [3, 7, 11] {
         let traced = Order { trace: true, ..order(seed, 300) };

@@ -59,6 +59,9 @@ pub struct Change {
     /// The version (admin_epoch.epoch) this change was made from; empty = any.
     #[prost(string, tag = "8")]
     pub base: ::prost::alloc::string::String,
+    /// The change may end the maintenance mode of a move from Pacemaker: the tool has checked the plan, or is forced.
+    #[prost(bool, tag = "9")]
+    pub ends_move: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Outcome {

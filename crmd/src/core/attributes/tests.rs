@@ -169,13 +169,8 @@ fn a_value_of_a_boot_that_others_saw_first_is_not_lost() {
 
 #[test]
 fn members_agree_in_the_end_under_any_order_and_repetition() {
-    let mut dice: u64 = 88_172_645_463_325_252;
-    let mut roll = |below: u64| {
-        dice ^= dice << 13;
-        dice ^= dice >> 7;
-        dice ^= dice << 17;
-        (dice >> 11) % below
-    };
+    let mut dice = fastrand::Rng::with_seed(1);
+    let mut roll = |below: u64| dice.u64(..below);
     let everybody = view(&[(1, 10, 1), (2, 20, 1), (3, 30, 1)]);
     let mut members: Vec<Attributes> = (1..=3).map(|n| Attributes::new(NodeId(n), 0)).collect();
     for member in &mut members {

@@ -2,17 +2,6 @@
 
 use super::*;
 
-/// Small and good enough to shuffle events.
-struct Dice(u64);
-
-impl Dice {
-    fn roll(&mut self, sides: u64) -> u64 {
-        self.0 =
-            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) % sides
-    }
-}
-
 /// What must hold whatever happens, checked on the effects of random events.
 #[derive(Default)]
 struct Watcher {
@@ -53,32 +42,32 @@ impl Watcher {
 #[test]
 fn whatever_happens_nothing_runs_twice_at_once_and_every_result_is_told() {
     for seed in 0..300 {
-        let mut dice = Dice(seed);
+        let mut dice = fastrand::Rng::with_seed(seed);
         let mut world = World::with_processes(3);
         let mut watcher = Watcher::default();
         let mut asked: Vec<Operation> = Vec::new();
         for step in 0..200 {
-            world.at += dice.roll(400);
-            match dice.roll(12) {
+            world.at += dice.u64(..400);
+            match dice.u64(..12) {
                 0..=3 => {
                     let resource =
-                        ["a", "b", "c", "d", "e"][usize::try_from(dice.roll(5)).unwrap()];
+                        ["a", "b", "c", "d", "e"][usize::try_from(dice.u64(..5)).unwrap()];
                     let action = ["start", "stop", "monitor", "notify"]
-                        [usize::try_from(dice.roll(4)).unwrap()];
+                        [usize::try_from(dice.u64(..4)).unwrap()];
                     let mut operation = op(resource, action, 0, &format!("{step}:1:0:x"));
-                    operation.timeout_ms = 300 + dice.roll(1_000);
+                    operation.timeout_ms = 300 + dice.u64(..1_000);
                     asked.push(operation.clone());
                     world.execute(operation);
                 }
                 4 => {
-                    let resource = ["a", "b", "c"][usize::try_from(dice.roll(3)).unwrap()];
+                    let resource = ["a", "b", "c"][usize::try_from(dice.u64(..3)).unwrap()];
                     world.execute(op(resource, "monitor", 1_000, &format!("{step}:2:0:x")));
                 }
                 5 => {
                     // Asked again, as a new DC does that has not seen the answer.
                     let count = u64::try_from(asked.len()).unwrap();
                     if count > 0 {
-                        let recent = count - 1 - dice.roll(count.min(3));
+                        let recent = count - 1 - dice.u64(..count.min(3));
                         world.execute(asked[usize::try_from(recent).unwrap()].clone());
                     }
                 }
@@ -94,10 +83,10 @@ fn whatever_happens_nothing_runs_twice_at_once_and_every_result_is_told() {
                 _ => {
                     let count = u64::try_from(watcher.alive.len()).unwrap();
                     if count > 0 {
-                        let nth = usize::try_from(dice.roll(count)).unwrap();
+                        let nth = usize::try_from(dice.u64(..count)).unwrap();
                         let token = *watcher.alive.keys().nth(nth).unwrap();
                         watcher.alive.remove(&token);
-                        let rc = i32::try_from(dice.roll(2)).unwrap() * 7;
+                        let rc = i32::try_from(dice.u64(..2)).unwrap() * 7;
                         world.exit(token, rc);
                     }
                 }

@@ -8,7 +8,6 @@ use model::{BootId, Incarnation, Monotonic, NodeId, View};
 
 use super::super::NodeConf;
 use super::super::event::PeerChange;
-use super::super::pulse::Random;
 use super::super::quorum::VoteRules;
 use super::*;
 use corosync_conf::Transport;
@@ -35,7 +34,7 @@ pub(super) struct Net {
     links: u8,
     wire: BTreeMap<(Monotonic, u64), (u32, u8, Heartbeat)>,
     posted: u64,
-    random: Random,
+    random: fastrand::Rng,
 }
 
 impl Net {
@@ -68,12 +67,12 @@ impl Net {
             links,
             wire: BTreeMap::new(),
             posted: 0,
-            random: Random(seed),
+            random: fastrand::Rng::with_seed(seed),
         }
     }
 
     pub(super) fn dice(&mut self, sides: u64) -> u64 {
-        self.random.next() % sides
+        self.random.u64(..sides)
     }
 
     /// Starts a host that was off, or a node daemon that died: in the same boot if asked.
@@ -86,7 +85,7 @@ impl Net {
             node: NodeId(id),
             boot: BootId(u128::from(id) * 1000 + boot),
             incarnation: Incarnation(incarnation),
-            seed: self.random.next(),
+            seed: self.random.u64(..),
             last_view,
         };
         let group = Group::new(me, self.conf.clone(), self.now);
@@ -205,7 +204,7 @@ impl Net {
             }
             let copies = if self.copies && self.dice(20) == 0 { 3 } else { 1 };
             for _ in 0..copies {
-                let at = self.now + self.random.next() % (self.delay_ms_max + 1);
+                let at = self.now + self.random.u64(..=self.delay_ms_max);
                 self.posted += 1;
                 self.wire.insert((at, self.posted), (to.0, link.0, heartbeat.clone()));
             }

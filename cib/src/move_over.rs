@@ -1,0 +1,259 @@
+//! What a configuration carries while its cluster moves between Pacemaker and Systole.
+//!
+//! Both programs keep unknown cluster properties and write them to `cib.xml` on every node. So two properties take
+//! the phase of the move, and the transient attributes that `cib.xml` lacks, from one program to the other.
+
+use std::fmt;
+
+use crate::Element;
+
+/// The property with the [`Mark`], as `PHASE SECONDS`.
+pub const MARK: &str = "systole-move";
+
+/// The property with the saved attributes, as XML.
+pub const SAVED: &str = "systole-move-attributes";
+
+const MAINTENANCE: &str = "maintenance-mode";
+
+/// Attributes that belong to one run of the daemons, not to the node.
+const NOT_SAVED: [&str; 4] = ["shutdown", "terminate", "probe_complete", "#feature-set"];
+
+/// How far a move is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Phase {
+    /// Pacemaker runs, and the attributes are saved.
+    Prepared,
+    /// Systole has taken the configuration over, and has not left maintenance mode yet.
+    Arrived,
+    /// Systole runs, and the attributes are saved for Pacemaker.
+    Leaving,
+    /// Pacemaker has taken the cluster back.
+    Left,
+}
+
+const PHASES: [(Phase, &str); 4] = [
+    (Phase::Prepared, "prepared"),
+    (Phase::Arrived, "arrived"),
+    (Phase::Leaving, "leaving"),
+    (Phase::Left, "left"),
+];
+
+/// The phase of a move, and when its attributes were saved.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Mark {
+    /// How far the move is.
+    pub phase: Phase,
+    /// Seconds since 1970, or 0 if nothing was saved.
+    pub time: i64,
+}
+
+impl Mark {
+    /// Reads the mark of a document.
+    pub fn of(document: &Element) -> Option<Self> {
+        let (phase, time) = property(document, MARK)?.split_once(' ')?;
+        let (phase, _) = PHASES.into_iter().find(|(_, name)| *name == phase)?;
+        Some(Self { phase, time: time.parse().ok()? })
+    }
+
+    /// Returns the mark if only Pacemaker can have written this document: [`normalize`] leaves no such mark.
+    pub fn of_pacemaker(document: &Element) -> Option<Self> {
+        Self::of(document).filter(|mark| match mark.phase {
+            Phase::Prepared | Phase::Left => true,
+            Phase::Arrived | Phase::Leaving => !is_in_maintenance(document),
+        })
+    }
+}
+
+impl fmt::Display for Mark {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name =
+            PHASES.into_iter().find(|(phase, _)| *phase == self.phase).map_or("", |(_, name)| name);
+        write!(f, "{name} {}", self.time)
+    }
+}
+
+/// The transient state of one node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SavedNode {
+    /// Its number in corosync.conf.
+    pub id: String,
+    /// Its name.
+    pub name: String,
+    /// Its transient attributes: those of agents and people, fail counts, promotion scores, and the unfencing.
+    pub attributes: Vec<(String, String)>,
+    /// The resources that ran there.
+    pub running: Vec<String>,
+}
+
+impl SavedNode {
+    /// Collects the attributes in a `node_state` element.
+    pub fn of_state(state: &Element) -> Self {
+        let pairs = state.children_named("transient_attributes").flat_map(Element::descendants);
+        let mut attributes = name_value_pairs(pairs);
+        attributes.retain(|(name, _)| !NOT_SAVED.contains(&name.as_str()));
+        let text = |name| state.get(name).unwrap_or_default().to_owned();
+        Self { id: text("id"), name: text("uname"), attributes, running: Vec::new() }
+    }
+}
+
+fn name_value_pairs<'a>(elements: impl Iterator<Item = &'a Element>) -> Vec<(String, String)> {
+    elements
+        .filter_map(|pair| Some((pair.get("name")?.to_owned(), pair.get("value")?.to_owned())))
+        .collect()
+}
+
+/// Returns the value of the property [`SAVED`] for these nodes.
+pub fn encode(nodes: &[SavedNode]) -> String {
+    let mut all = Element::new("nodes");
+    for node in nodes {
+        let mut element = Element::new("node").with("id", &node.id).with("uname", &node.name);
+        for (name, value) in &node.attributes {
+            element.push(Element::new("attribute").with("name", name).with("value", value));
+        }
+        for resource in &node.running {
+            element.push(Element::new("running").with("id", resource));
+        }
+        all.push(element);
+    }
+    all.to_xml_compact()
+}
+
+/// Returns the saved nodes of a document; none if the property is missing or damaged.
+pub fn saved(document: &Element) -> Vec<SavedNode> {
+    let all =
+        property(document, SAVED).and_then(|text| crate::parse(text).ok()).unwrap_or_default();
+    let node = |node: &Element| SavedNode {
+        id: node.id().unwrap_or_default().to_owned(),
+        name: node.get("uname").unwrap_or_default().to_owned(),
+        attributes: name_value_pairs(node.children()),
+        running: node
+            .children_named("running")
+            .filter_map(Element::id)
+            .map(str::to_owned)
+            .collect(),
+    };
+    all.children().map(node).collect()
+}
+
+/// Returns `true` if the whole cluster is in maintenance mode.
+pub fn is_in_maintenance(document: &Element) -> bool {
+    property(document, MAINTENANCE).is_some_and(model::is_true)
+}
+
+/// Returns the document as it would be after maintenance mode.
+pub fn without_maintenance(document: &Element) -> Element {
+    let mut document = document.clone();
+    remove_properties(&mut document, &[MAINTENANCE]);
+    document
+}
+
+/// Returns `true` if a change ends the maintenance mode in which the cluster came from Pacemaker.
+pub fn ends_arrival(before: &Element, after: &Element) -> bool {
+    Mark::of(before).is_some_and(|mark| mark.phase == Phase::Arrived) && !is_in_maintenance(after)
+}
+
+/// Marks a document that Systole takes over. One in maintenance mode has running resources, with or without a mark.
+pub fn arrive(document: &mut Element) {
+    let time = Mark::of(document).map_or(0, |mark| mark.time);
+    remove_properties(document, &[MARK, SAVED]);
+    if !is_in_maintenance(document) {
+        return;
+    }
+    let id = format!("cib-bootstrap-options-{MARK}");
+    let value = Mark { phase: Phase::Arrived, time }.to_string();
+    let sets = document.at_mut(&["configuration", "crm_config"]);
+    let is_the_set =
+        |set: &&mut Element| set.children().any(|pair| pair.get("name") == Some(MAINTENANCE));
+    if let Some(set) = sets.and_then(|sets| sets.children_mut().find(is_the_set)) {
+        set.push(Element::new("nvpair").with("id", id).with("name", MARK).with("value", value));
+    }
+}
+
+/// Brings a changed document into a state that Systole may store: the move ends with maintenance mode, and a restored
+/// copy of Pacemaker's configuration does not pass for Pacemaker's own file.
+pub fn normalize(document: &mut Element) {
+    if Mark::of_pacemaker(document).is_some() {
+        arrive(document);
+    }
+}
+
+fn property<'a>(document: &'a Element, name: &str) -> Option<&'a str> {
+    let mut pairs =
+        document.at(&["configuration", "crm_config"])?.children().flat_map(Element::children);
+    pairs.find(|pair| pair.get("name") == Some(name))?.get("value")
+}
+
+fn remove_properties(document: &mut Element, names: &[&str]) {
+    let sets = document.at_mut(&["configuration", "crm_config"]).into_iter();
+    for set in sets.flat_map(Element::children_mut) {
+        set.retain_children(|pair| pair.get("name").is_none_or(|name| !names.contains(&name)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn document(properties: &[(&str, &str)]) -> Element {
+        let mut set = Element::new("cluster_property_set").with("id", "cib-bootstrap-options");
+        for (name, value) in properties {
+            set.push(
+                Element::new("nvpair").with("id", name).with("name", name).with("value", value),
+            );
+        }
+        let configuration =
+            Element::new("configuration").with_child(Element::new("crm_config").with_child(set));
+        Element::new("cib").with_child(configuration)
+    }
+
+    #[test]
+    fn attributes_survive_the_file_and_those_of_the_daemons_are_dropped() {
+        let state = "<node_state id='2' uname='b'><transient_attributes id='2'><instance_attributes id='s'>\
+            <nvpair id='a' name='fail-count-r#monitor_1000' value='3'/><nvpair id='b' name='shutdown' value='9'/>\
+            <nvpair id='c' name='note' value='&lt;&quot;a&#10;b&amp;'/></instance_attributes></transient_attributes></node_state>";
+        let node = SavedNode {
+            running: vec!["r".to_owned()],
+            ..SavedNode::of_state(&crate::parse(state).unwrap())
+        };
+        let expected = [("fail-count-r#monitor_1000", "3"), ("note", "<\"a\nb&")];
+        assert_eq!(
+            node.attributes,
+            expected.map(|(name, value)| (name.to_owned(), value.to_owned()))
+        );
+        let file = document(&[(SAVED, &encode(std::slice::from_ref(&node)))]).to_xml();
+        assert_eq!(saved(&crate::parse(&file).unwrap()), [node]);
+        assert_eq!(saved(&document(&[(SAVED, "<nodes")])), []);
+    }
+
+    #[test]
+    fn systole_stores_no_document_that_passes_for_pacemakers() {
+        for (mark, maintenance, is_pacemakers, stored) in [
+            ("prepared 7", "true", true, Some("arrived 7")),
+            ("prepared 7", "false", true, None),
+            ("arrived 7", "true", false, Some("arrived 7")),
+            ("arrived 7", "false", true, None),
+            ("leaving 7", "on", false, Some("leaving 7")),
+            ("leaving 7", "false", true, None),
+            ("left 7", "false", true, None),
+        ] {
+            let mut document = document(&[(MAINTENANCE, maintenance), (MARK, mark)]);
+            assert_eq!(
+                Mark::of_pacemaker(&document).is_some(),
+                is_pacemakers,
+                "{mark} {maintenance}"
+            );
+            normalize(&mut document);
+            assert_eq!(property(&document, MARK), stored, "{mark} {maintenance}");
+            assert_eq!(Mark::of_pacemaker(&document), None);
+        }
+    }
+
+    #[test]
+    fn an_unprepared_move_is_guarded_too() {
+        let mut arrived = document(&[(MAINTENANCE, "true")]);
+        assert!(!ends_arrival(&arrived, &without_maintenance(&arrived)));
+        arrive(&mut arrived);
+        assert!(ends_arrival(&arrived, &without_maintenance(&arrived)));
+        assert!(!ends_arrival(&arrived, &arrived));
+    }
+}

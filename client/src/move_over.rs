@@ -1,0 +1,110 @@
+//! What the end of maintenance mode would do to a cluster that has moved between Pacemaker and Systole.
+
+use std::fmt;
+
+use cib::Element;
+use cib::move_over::without_maintenance;
+use pcs::plan::{Consequence, Outlook};
+use status::clock;
+
+/// A reason to stay in maintenance mode.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Objection {
+    /// The cluster has not finished its probes.
+    Busy,
+    /// Nobody knows what runs on this node.
+    Absent(String),
+    /// The first plan has this action.
+    Action(Consequence),
+}
+
+impl fmt::Display for Objection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Busy => f.write_str("the cluster is still looking at what runs where"),
+            Self::Absent(node) => write!(f, "{node} is not online, so what runs there is unknown"),
+            Self::Action(Consequence { verb, subject, details, reason, .. }) => {
+                write!(f, "{verb} {subject}")?;
+                if !details.is_empty() {
+                    write!(f, " ({details})")?;
+                }
+                reason.iter().try_for_each(|reason| write!(f, ": {reason}"))
+            }
+        }
+    }
+}
+
+/// Returns the state of a cluster as it would be without maintenance mode.
+pub fn state(document: &Element) -> pengine::status::Status {
+    let (now, options) = clock::scheduler();
+    pengine::status::read(&managed(document), now, &options)
+}
+
+/// Returns the actions of the first plan after maintenance mode.
+pub fn first_plan(document: &Element) -> Vec<Consequence> {
+    let (now, options) = clock::scheduler();
+    Outlook::of(&managed(document), now, &options).into_actions()
+}
+
+fn managed(document: &Element) -> Element {
+    let document = without_maintenance(document);
+    cib::upgrade::to_current(&document).unwrap_or(document)
+}
+
+/// Returns why the end of maintenance mode would disturb a service. A start or a promotion alone disturbs none.
+pub fn objections(document: &Element) -> Vec<Objection> {
+    let absent = state(document).nodes.into_iter().filter(|node| !node.online || node.pending);
+    let harmful = first_plan(document)
+        .into_iter()
+        .filter(|action| !["Start", "Promote"].contains(&&*action.verb));
+    absent.map(|node| Objection::Absent(node.name)).chain(harmful.map(Objection::Action)).collect()
+}
+
+/// Returns the refusal for these objections; `forced` is the command that overrides it.
+pub fn refusal(objections: &[Objection], forced: &str) -> String {
+    let lines: String = objections.iter().map(|objection| format!("  * {objection}\n")).collect();
+    format!(
+        "Leaving maintenance mode would disturb the cluster, so it stays on:\n{lines}\
+         Remove the causes and try again, or accept this with: {forced}"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Two nodes in maintenance mode; `web` runs on a, and needs the attribute `link`.
+    fn cluster(attribute: &str, second_is_up: bool) -> Element {
+        let (member, crmd, join) =
+            if second_is_up { (true, "online", "member") } else { (false, "offline", "down") };
+        let text = format!(
+            r#"<cib validate-with="pacemaker-3.9" have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o">
+            <nvpair id="m" name="maintenance-mode" value="true"/><nvpair id="f" name="stonith-enabled" value="false"/>
+            </cluster_property_set></crm_config><nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes>
+            <resources><primitive id="web" class="ocf" provider="p" type="T"/><primitive id="new" class="ocf" provider="p" type="T"/></resources>
+            <constraints><rsc_location id="l" rsc="web"><rule id="r" score="-INFINITY">
+            <expression id="e" attribute="link" operation="not_defined"/></rule></rsc_location></constraints></configuration>
+            <status><node_state id="1" uname="a" in_ccm="true" crmd="online" join="member" expected="member">
+            <transient_attributes id="1"><instance_attributes id="t"><nvpair id="p" name="{attribute}" value="1"/></instance_attributes></transient_attributes>
+            <lrm id="1"><lrm_resources><lrm_resource id="web" class="ocf" provider="p" type="T"><lrm_rsc_op id="web_last_0"
+            operation="start" operation_key="web_start_0" transition-key="1:1:0:x" transition-magic="0:0;1:1:0:x" call-id="1"
+            rc-code="0" op-status="0" interval="0" op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"/></lrm_resource></lrm_resources></lrm></node_state>
+            <node_state id="2" uname="b" in_ccm="{member}" crmd="{crmd}" join="{join}" expected="{join}"/></status></cib>"#
+        );
+        cib::parse(&text).unwrap()
+    }
+
+    #[test]
+    fn a_stop_and_an_absent_node_are_objections_and_a_start_is_none() {
+        let texts =
+            |document| objections(&document).iter().map(ToString::to_string).collect::<Vec<_>>();
+        assert_eq!(first_plan(&cluster("link", true))[0].subject, "new");
+        assert_eq!(texts(cluster("link", true)), [""; 0]);
+        assert_eq!(
+            texts(cluster("link", false)),
+            ["b is not online, so what runs there is unknown"]
+        );
+        let lost = texts(cluster("other", true));
+        assert!(matches!(&lost[..], [stop] if stop.starts_with("Stop web (a)")), "{lost:?}");
+    }
+}

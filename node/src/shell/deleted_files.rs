@@ -1,0 +1,62 @@
+//! Restores the node's files when they are deleted while it runs, as by a purge of Pacemaker's packages.
+//!
+//! Without them the node would keep working and fail at its next start. The log restores itself in its own thread.
+
+use std::time::Duration;
+
+use corosync_conf::Conf;
+use exec::spare_copies::SpareCopies;
+use model::Paths;
+use tokio::sync::mpsc;
+
+use super::tools::ToolInput;
+
+/// The time between two checks.
+pub(super) const INTERVAL: Duration = Duration::from_secs(1);
+
+/// A restore that keeps failing is reported again after so many checks, so that `pcs status` keeps showing it.
+const CHECKS_PER_REMINDER: u32 = 300;
+
+/// Starts the thread, which ends with the node daemon's loop.
+#[allow(clippy::disallowed_methods, reason = "a thread of its own")]
+pub(super) fn watch(
+    paths: &Paths,
+    conf: &Conf,
+    daemon: mpsc::Sender<ToolInput>,
+) -> std::io::Result<()> {
+    let key = conf.totem.keyfile.as_ref().map_or_else(|| paths.corosync_authkey(), Into::into);
+    let mut files = vec![paths.corosync_conf(), key, paths.pacemaker_authkey()];
+    files.extend(paths.settings("sbd"));
+    files.extend(
+        ["cib.xml.sig", "cib.xml", "incarnation", "view"].map(|name| paths.cib_dir().join(name)),
+    );
+    let mut copies = SpareCopies::new(files, vec![paths.pcsd_dir(), paths.secrets_dir()]);
+    let thread = std::thread::Builder::new().name("files".to_owned());
+    let run = move || {
+        let mut failed_checks = 0;
+        while !daemon.is_closed() {
+            let report = copies.check();
+            let mut texts = Vec::new();
+            if !report.restored.is_empty() {
+                let names: Vec<_> =
+                    report.restored.iter().map(|path| path.display().to_string()).collect();
+                texts.push(format!(
+                    "files were deleted while the cluster ran, and have been written again: {}",
+                    names.join(", ")
+                ));
+            }
+            if failed_checks % CHECKS_PER_REMINDER == 0 {
+                texts.extend(report.failed.iter().map(|(path, error)| {
+                    format!("{} was deleted and cannot be written again ({error}); copy it from another node before this one restarts", path.display())
+                }));
+            }
+            failed_checks = if report.failed.is_empty() { 0 } else { failed_checks + 1 };
+            for text in texts {
+                // the loop is gone only when this process ends
+                let _told = daemon.blocking_send(ToolInput::Remark(text));
+            }
+            std::thread::sleep(INTERVAL);
+        }
+    };
+    thread.spawn(run).map(drop)
+}

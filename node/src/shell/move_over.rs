@@ -1,0 +1,136 @@
+//! The first start after Pacemaker has run on this node.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+
+use cib::Element;
+use cib::move_over::{self, Mark, Phase};
+use crmd::core::attributes::{AttributeChange, Stamp};
+use exec::files::{self, Keeping};
+use model::{BootId, NodeId};
+
+use super::disk::DECISIONS;
+
+/// Has the mark of the last `cib.xml` for which the log was set aside.
+const HANDLED: &str = "moved-over";
+
+/// Reads `cib.xml` if Pacemaker has written it during or after a move.
+pub(super) fn pacemakers_file(cib_dir: &Path) -> Option<(Element, Mark)> {
+    let text = cib::decode(fs::read(cib_dir.join("cib.xml")).ok()?).ok()?;
+    // Nearly every start ends here, without parsing a large file.
+    let document = text.contains(move_over::MARK).then(|| cib::parse(&text).ok())??;
+    Mark::of_pacemaker(&document).map(|mark| (document, mark))
+}
+
+/// Moves away the log of an earlier time with Systole, which would hide what was changed under Pacemaker.
+///
+/// This happens once for each mark, so a daemon that restarts before `cib.xml` is written keeps its new log.
+pub(super) fn set_log_aside(cib_dir: &Path, mark: Mark, now_secs: i64) -> io::Result<()> {
+    let (handled, mark) = (cib_dir.join(HANDLED), mark.to_string());
+    if fs::read_to_string(&handled).is_ok_and(|last| last == mark) {
+        return Ok(());
+    }
+    let aside = cib_dir.join(format!("before-move-{now_secs}"));
+    for name in [DECISIONS, "raft"].into_iter().filter(|name| cib_dir.join(name).exists()) {
+        files::make_directory(&aside, 0o700, files::Owner::Writer)?;
+        fs::rename(cib_dir.join(name), aside.join(name))?;
+        tracing::info!(
+            "Pacemaker has run here since Systole did; '{name}' of that time is kept in {}",
+            aside.display()
+        );
+    }
+    files::replace(&handled, mark.as_bytes(), Keeping::CONFIGURATION)
+}
+
+/// Why saved attributes are not used.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "the attributes that were saved for the move from Pacemaker are not used, because this host has booted since"
+)]
+pub(super) struct Rebooted;
+
+/// Returns the attributes that were saved for this node, if its resources have been left running.
+pub(super) fn attributes(
+    (document, mark): &(Element, Mark),
+    (node, boot): (NodeId, BootId),
+    booted_secs: Option<i64>,
+) -> Result<Vec<AttributeChange>, Rebooted> {
+    if mark.phase != Phase::Prepared || !move_over::is_in_maintenance(document) {
+        return Ok(Vec::new());
+    }
+    if booted_secs.is_none_or(|booted| booted > mark.time) {
+        return Err(Rebooted);
+    }
+    let own = move_over::saved(document).into_iter().filter(|saved| saved.id == node.to_string());
+    let change = |(name, value)| AttributeChange {
+        node,
+        boot: Some(boot),
+        set: None,
+        name,
+        value: Some(value),
+        dampening_ms: 0,
+        private: false,
+        // older than anything that an agent writes
+        stamp: Stamp { time: 1, author: node.0 },
+    };
+    Ok(own.flat_map(|saved| saved.attributes).map(change).collect())
+}
+
+/// Returns when the first process of this host or container began, in seconds since 1970.
+pub(super) fn booted_secs() -> Option<i64> {
+    let stat = fs::read_to_string("/proc/stat").ok()?;
+    let kernel: i64 = stat.lines().find_map(|line| line.strip_prefix("btime "))?.parse().ok()?;
+    let ticks = exec::keep::start_ticks(1)? / rustix::param::clock_ticks_per_second();
+    Some(kernel + i64::try_from(ticks).ok()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use cib::move_over::SavedNode;
+
+    use super::*;
+
+    fn prepared(directory: &Path, time: i64) -> (Element, Mark) {
+        let attributes = vec![("pingd".to_owned(), "1000".to_owned())];
+        let saved = move_over::encode(&[SavedNode {
+            id: "2".to_owned(),
+            attributes,
+            ..SavedNode::default()
+        }]);
+        let mut set = Element::new("cluster_property_set");
+        let mark = Mark { phase: Phase::Prepared, time }.to_string();
+        for (name, value) in
+            [("maintenance-mode", "true"), (move_over::MARK, &mark), (move_over::SAVED, &saved)]
+        {
+            set.push(Element::new("nvpair").with("name", name).with("value", value));
+        }
+        let mut document = Element::new("cib");
+        document.child_or_insert("configuration").child_or_insert("crm_config").push(set);
+        fs::write(directory.join("cib.xml"), document.to_xml()).unwrap();
+        pacemakers_file(directory).unwrap()
+    }
+
+    #[test]
+    fn attributes_are_for_their_node_and_their_boot() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = prepared(directory.path(), 500);
+        let count = |node, booted| {
+            attributes(&file, (NodeId(node), BootId(1)), booted).map(|all| all.len())
+        };
+        assert_eq!((count(2, Some(400)), count(1, Some(400))), (Ok(1), Ok(0)));
+        assert_eq!((count(2, Some(501)), count(2, None)), (Err(Rebooted), Err(Rebooted)));
+    }
+
+    #[test]
+    fn the_log_is_set_aside_once_for_each_move() {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, log) = (directory.path(), directory.path().join("raft"));
+        for (time, now, is_kept) in [(500, 501, false), (500, 502, true), (900, 901, false)] {
+            fs::create_dir_all(&log).unwrap();
+            set_log_aside(path, prepared(path, time).1, now).unwrap();
+            assert_eq!(log.exists(), is_kept);
+            assert_eq!(path.join(format!("before-move-{now}/raft")).exists(), !is_kept);
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! `systole install-links`: links to this program under the names of the tools.
+
+use std::path::Path;
+
+use crate::compatible::LINKS;
+
+/// Makes the links. An existing link is renewed; any other file of such a name is left alone and reported.
+pub(crate) fn install(directory: &Path) -> Result<(), String> {
+    let program =
+        std::env::current_exe().map_err(|error| format!("cannot find this program: {error}"))?;
+    std::fs::create_dir_all(directory)
+        .map_err(|error| format!("cannot make {}: {error}", directory.display()))?;
+    // Beside the program a bare name keeps working when the directory moves, as into a package.
+    let is_here =
+        std::fs::canonicalize(directory).is_ok_and(|real| Some(&*real) == program.parent());
+    let target = program.file_name().filter(|_| is_here).map_or(&*program, Path::new);
+    let mut kept = Vec::new();
+    for name in LINKS.iter().map(|(name, _)| *name).chain(["systole"]) {
+        let link = directory.join(name);
+        match std::fs::symlink_metadata(&link) {
+            Ok(_) if is_here && Some(name.as_ref()) == program.file_name() => continue,
+            Ok(found) if found.is_symlink() => std::fs::remove_file(&link)
+                .map_err(|error| format!("cannot renew {}: {error}", link.display()))?,
+            Ok(_) => {
+                kept.push(link.display().to_string());
+                continue;
+            }
+            Err(_missing) => {}
+        }
+        std::os::unix::fs::symlink(target, &link)
+            .map_err(|error| format!("cannot make the link {}: {error}", link.display()))?;
+    }
+    if kept.is_empty() {
+        return Ok(());
+    }
+    Err(format!("left alone, since they are no links: {}", kept.join(", ")))
+}

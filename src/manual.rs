@@ -1,0 +1,66 @@
+//! `systole install-manual`: the manual pages of the program, its tools and corosync.conf.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use pcs_cli::manual::plain;
+
+use crate::command::grammar;
+use crate::compatible::LINKS;
+
+const SOURCE: &str = concat!("systole ", env!("SYSTOLE_VERSION"));
+
+const SEE_ALSO: &str = ".SH SEE ALSO\n.BR pcs (8),\n.BR systole (8),\n.BR corosync.conf (5),\nand the manual in /usr/share/doc/systole\n";
+
+/// Writes the pages into the sections below `directory`.
+pub(crate) fn install(directory: &Path) -> Result<(), String> {
+    let mut pages =
+        vec![("man5/corosync.conf.5".to_owned(), include_str!("corosync.conf.5").to_owned())];
+    let mut grammar = grammar().disable_help_subcommand(true);
+    grammar.build();
+    add_own_pages(&grammar, &mut pages)?;
+    for (name, purpose) in LINKS {
+        let page =
+            if name == "pcs" { pcs_cli::manual::page() } else { page_of_tool(name, purpose)? };
+        pages.push((format!("man8/{name}.8"), page));
+    }
+    for (name, page) in pages {
+        let file = directory.join(name);
+        std::fs::create_dir_all(file.parent().unwrap_or(directory))
+            .and_then(|()| std::fs::write(&file, page))
+            .map_err(|error| format!("cannot write {}: {error}", file.display()))?;
+    }
+    Ok(())
+}
+
+/// Adds the page of a command and those of its subcommands.
+fn add_own_pages(command: &clap::Command, pages: &mut Vec<(String, String)>) -> Result<(), String> {
+    let page = clap_mangen::Man::new(command.clone())
+        .section("8")
+        .source(SOURCE)
+        .manual("Cluster administration");
+    let mut text = Vec::new();
+    page.render(&mut text).map_err(|error| error.to_string())?;
+    pages.push((
+        format!("man8/{}", page.get_filename()),
+        String::from_utf8_lossy(&text).into_owned() + SEE_ALSO,
+    ));
+    let mut visible = command.get_subcommands().filter(|command| !command.is_hide_set());
+    visible.try_for_each(|command| add_own_pages(command, pages))
+}
+
+/// Makes a page of the help that a tool prints.
+fn page_of_tool(name: &str, purpose: &str) -> Result<String, String> {
+    let help = std::env::current_exe()
+        .and_then(|own| Command::new(own).args([name, "--help"]).stdin(Stdio::null()).output())
+        .map_err(|error| format!("cannot run '{name} --help': {error}"))?;
+    let help = if help.stdout.is_empty() { help.stderr } else { help.stdout };
+    let help: Vec<String> = String::from_utf8_lossy(&help).trim().lines().map(plain).collect();
+    Ok(format!(
+        ".TH {} 8 \"\" \"{SOURCE}\" \"Cluster administration\"\n.SH NAME\n{} \\- {}\n.SH DESCRIPTION\n.nf\n{}\n.fi\n{SEE_ALSO}",
+        name.to_uppercase(),
+        plain(name),
+        plain(purpose),
+        help.join("\n")
+    ))
+}

@@ -1,0 +1,156 @@
+//! A running cluster of the distribution's Pacemaker moves to Systole, back, and over again.
+
+use std::path::Path;
+
+use crate::world::{Told, World, want};
+
+pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+    (MOVE, || World::tell(2, 1, there_and_back)),
+    ("a_move_without_preparation_stays_in_maintenance_mode", || World::tell(2, 1, unprepared)),
+];
+
+const MOVE: &str = "a_pacemaker_cluster_moves_over_and_back_without_a_stop";
+
+/// Makes a command line use the distribution's tools.
+const THEIRS: &str = "export PATH=/usr/sbin:/usr/bin:/sbin:/bin;";
+
+const RESOURCES: &str = r#"<configuration><crm_config><cluster_property_set id="cib-bootstrap-options">
+    <nvpair id="fencing" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes/>
+    <resources><primitive id="ruled" class="ocf" provider="test" type="journal"/>
+    <primitive id="failed" class="ocf" provider="test" type="journal"><meta_attributes id="m">
+    <nvpair id="threshold" name="migration-threshold" value="1"/></meta_attributes></primitive></resources>
+    <constraints><rsc_location id="home" rsc="failed" node="ser1" score="100"/>
+    <rsc_location id="linked" rsc="ruled"><rule id="rule" score="-INFINITY">
+    <expression id="expression" attribute="link" operation="not_defined"/></rule></rsc_location></constraints></configuration>"#;
+
+/// Returns what this machine lacks for a story.
+pub(crate) fn missing(story: &str) -> Option<String> {
+    let is_installed = ["/usr/sbin/pacemakerd", "/usr/sbin/corosync"]
+        .iter()
+        .all(|path| Path::new(path).is_file() && !Path::new(path).is_symlink());
+    (story == MOVE && !is_installed).then(|| {
+        "Pacemaker is not installed; on Debian: apt-get install pacemaker pacemaker-cli-utils"
+            .to_owned()
+    })
+}
+
+/// Returns a command line that runs Systole beside the distribution's tools.
+fn unpacked(arguments: &str) -> String {
+    format!("{THEIRS} {} {arguments}", crate::program::path())
+}
+
+fn start_pacemaker(world: &World) -> Told {
+    for node in 0..2 {
+        world.does(node, &format!("{THEIRS} corosync && (pacemakerd >/dev/null 2>&1 &)"))?;
+    }
+    Ok(())
+}
+
+fn move_over(world: &mut World) -> Told {
+    world.says(
+        0,
+        &unpacked("move-over prepare"),
+        &["Nothing blocks the move", "The cluster is ready"],
+    )?;
+    for daemon in ["pacemakerd", "corosync"] {
+        for node in 0..2 {
+            world.does(node, &format!("pkill -x {daemon}"))?;
+            world.until(node, &format!("pgrep -x {daemon}"), "its end", |said| said.code == 1)?;
+        }
+    }
+    world.cluster.start_all()?;
+    world.does(1, "pcs property set maintenance-mode=false")?;
+    world.until_idle(0)?;
+    world.says(0, "pcs resource failcount", &["failed", "ser1"])?;
+    world.until_silent(0, "pcs property", "systole-move")
+}
+
+fn there_and_back(world: &mut World) -> Told {
+    world.cluster.set_up("mycluster")?;
+    let schema = r#"<cib validate-with="pacemaker-3.5" epoch="1" num_updates="0" admin_epoch="0">"#;
+    for node in 0..2 {
+        world.does(node, "rm -rf /var/lib/pacemaker/cib")?;
+        let first = RESOURCES.replace("<nvpair id=\"fencing\"", r#"<nvpair id="quick" name="dc-deadtime" value="2s"/><nvpair id="wait" name="stop-all-resources" value="true"/><nvpair id="fencing""#);
+        world.host(node).write_file(
+            "/var/lib/pacemaker/cib/cib.xml",
+            &format!("{schema}{first}<status/></cib>"),
+        )?;
+        world.does(node, "mkdir -p /var/log/corosync /var/log/pacemaker /var/lib/corosync /var/lib/pacemaker/pengine /var/lib/pacemaker/cores && chown -R hacluster:haclient /var/lib/pacemaker /var/log/pacemaker")?;
+    }
+    start_pacemaker(world)?;
+    world.until_says(0, &format!("{THEIRS} crm_mon -1"), &["Online: [ ser1 ser2 ]"])?;
+    world.does(0, &format!("{THEIRS} attrd_updater -n link -U up && attrd_updater -n 'fail-count-failed#monitor_1000' -U 1"))?;
+    world.until_says(
+        0,
+        &format!("{THEIRS} cibadmin -Q -o status"),
+        &["\"link\"", "fail-count-failed"],
+    )?;
+    world.does(
+        0,
+        &format!("{THEIRS} crm_attribute -n stop-all-resources -D && crm_resource --wait"),
+    )?;
+    world.until_says(
+        0,
+        &format!("{THEIRS} crm_resource -W -r ruled; crm_resource -W -r failed"),
+        &["ruled is running on: ser1", "failed is running on: ser2"],
+    )?;
+    let history = |world: &World| {
+        Ok::<_, crate::world::Trouble>(format!(
+            "{:?}",
+            [world.journal.of("ruled")?, world.journal.of("failed")?]
+        ))
+    };
+    let started = history(world)?;
+
+    for verdict in ["reject", "drop"] {
+        let rules = format!(
+            "table inet t {{ chain c {{ type filter hook input priority 0; tcp dport 5405 {verdict}; }}; }}"
+        );
+        world.does(1, &format!("echo '{rules}' | nft -f -"))?;
+        world.refuses(
+            0,
+            &unpacked("move-over prepare"),
+            &["cannot reach TCP port 5405 of ser2", "nothing was changed"],
+        )?;
+        world.does(1, "nft delete table inet t")?;
+    }
+    move_over(world)?;
+
+    world.says(0, "systole move-back prepare", &["The cluster is ready"])?;
+    world.does(0, "pcs cluster stop --all")?;
+    start_pacemaker(world)?;
+    world.until(0, &format!("{THEIRS} cibadmin -Q"), "Pacemaker", |said| said.code == 0)?;
+    world.says(0, &unpacked("move-back finish"), &["Pacemaker manages the cluster again"])?;
+    world
+        .does(0, &format!("{THEIRS} crm_attribute -n batch-limit -v 17 && crm_resource --wait"))?;
+
+    move_over(world)?;
+    world.says(1, "pcs property", &["batch-limit=17"])?;
+    let after = history(world)?;
+    want(started == after, || format!("resources were disturbed: {started} became {after}"))
+}
+
+fn unprepared(world: &mut World) -> Told {
+    world.cluster.set_up("mycluster")?;
+    world.cluster.start_all()?;
+    world.host(0).write_file("/run/configuration.xml", RESOURCES)?;
+    world.does(0, "cibadmin --replace --scope configuration --xml-file /run/configuration.xml && attrd_updater -n link -U up")?;
+    world.started_on(0, "ruled", 0)?;
+    world.does(0, "pcs property set maintenance-mode=true && pcs cluster stop --all")?;
+    for node in 0..2 {
+        world.does(node, "rm -r /var/lib/pacemaker/cib/raft")?;
+    }
+    world.cluster.start_all()?;
+    world.until_says(0, "pcs property", &["systole-move=\"arrived"])?;
+    for line in [
+        "pcs property set maintenance-mode=false",
+        "pcs property unset maintenance-mode",
+        "crm_attribute -n maintenance-mode -D",
+    ] {
+        world.refuses(1, line, &["Stop ruled (ser1)", "--force"])?;
+    }
+    world.says(0, "pcs property", &["maintenance-mode=true"])?;
+    world.does(1, "pcs property set maintenance-mode=false --force")?;
+    world.until_says(0, "crm_resource -W -r ruled", &["NOT running"])?;
+    world.until_silent(0, "pcs property", "systole-move")
+}

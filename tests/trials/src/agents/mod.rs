@@ -1,0 +1,224 @@
+//! `cargo run --release --bin agent-trials`: real services under the unmodified agents of the distribution, on a
+//! cluster of three hosts. Each service is created by `pcs`, recovers after a failed monitor, and is on another
+//! host after its own one lost the power.
+
+mod data;
+mod services;
+
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use data::Writer;
+use services::{SERVICES, Service};
+
+use crate::install::install;
+use lab::cluster::{Cluster, ClusterPlan};
+use lab::enter;
+use lab::face::{complain, note, out, own_arguments, run_in_lab};
+use lab::hosts::LabError;
+use lab::power::PowerSwitch;
+
+/// A step that takes longer has failed.
+const PATIENCE: Duration = Duration::from_secs(90);
+
+/// Tries real services under the agents of Debian's resource-agents. Needs root.
+///
+/// It installs the services with apt-get, and starts them only on hosts made of namespaces.
+#[derive(Debug, clap::Parser)]
+#[command(name = "agent-trials")]
+pub struct Options {
+    /// The services to try [default: all]
+    #[arg(value_name = "NAME", value_parser = service_names())]
+    names: Vec<String>,
+}
+
+fn service_names() -> clap::builder::PossibleValuesParser {
+    SERVICES.iter().map(|service| service.name).into()
+}
+
+/// Runs the trials.
+pub fn main(options: &Options) -> ExitCode {
+    let is_chosen = |service: &&Service| {
+        options.names.is_empty() || options.names.iter().any(|name| name == service.name)
+    };
+    let services: Vec<Service> = SERVICES.iter().filter(is_chosen).copied().collect();
+    let installed = if enter::is_inside() { Ok(()) } else { install_packages(&services) };
+    match installed.and_then(|()| crate::program::systole()) {
+        Ok(program) => run_in_lab(&own_arguments(), false, || run(&services, &program)),
+        Err(error) => complain(&model::with_causes(&error)),
+    }
+}
+
+fn install_packages(services: &[Service]) -> Result<(), LabError> {
+    let mut packages = vec!["resource-agents", "pacemaker-resource-agents"];
+    packages.extend(services.iter().flat_map(|service| service.packages));
+    packages.sort_unstable();
+    packages.dedup();
+    install(&packages)
+}
+
+/// How a trial ended.
+enum Outcome {
+    /// How long the service was away after a failed monitor, and after its host was lost.
+    Works {
+        recovery: Duration,
+        failover: Duration,
+    },
+    /// This kernel does not have what it needs.
+    Skipped,
+    Failed(String),
+}
+
+fn run(services: &[Service], program: &Path) -> Result<bool, LabError> {
+    let plan = ClusterPlan { nodes: 3, links: 1, token_ms: Some(1000), own_agents: false };
+    let _power = PowerSwitch::install(&enter::directory(), |_| ())?;
+    let mut cluster = Cluster::boot(plan, program, &enter::directory())?;
+    cluster.set_up("trials")?;
+    cluster.start_all()?;
+    cluster.must(0, "pcs cluster enable --all")?;
+    cluster.must(0, "pcs property set stonith-enabled=false")?;
+    out("| agent | back after a failed monitor | back after the loss of its host |");
+    out("|---|---|---|");
+    let mut failed = 0;
+    for service in services {
+        let outcome = try_one(&mut cluster, service)
+            .unwrap_or_else(|e| Outcome::Failed(model::with_causes(&e)));
+        out(&match &outcome {
+            Outcome::Works { recovery, failover } => {
+                format!(
+                    "| {} | {} ms | {} ms |",
+                    service.name,
+                    recovery.as_millis(),
+                    failover.as_millis()
+                )
+            }
+            Outcome::Skipped => format!("| {} | not tried: this kernel lacks it | |", service.name),
+            Outcome::Failed(_) => format!("| {} | FAILED | |", service.name),
+        });
+        if let Outcome::Failed(why) = outcome {
+            failed += 1;
+            note(&format!("{}: {why}", service.name));
+            revive(&mut cluster)?;
+            let status = cluster.run(0, "pcs status --full")?;
+            note(&status.both());
+        }
+        clear(&mut cluster)?;
+    }
+    out(&format!("{} agents, {failed} failed", services.len()));
+    Ok(failed == 0)
+}
+
+fn try_one(cluster: &mut Cluster, service: &Service) -> Result<Outcome, LabError> {
+    if cluster.run(0, service.needs)?.code != 0 {
+        return Ok(Outcome::Skipped);
+    }
+    for number in 0..cluster.lab.hosts().len() {
+        cluster.must(number, service.prepare)?;
+    }
+    for line in service.create {
+        cluster.must(0, line)?;
+    }
+    let (home, _) = serves(cluster, service, 0, None)?;
+    lab::bench::until_idle(cluster, 0)?;
+
+    let count = cluster.lab.hosts().len();
+    let client = |cluster: &Cluster, home: usize, last: u32| {
+        let start = |data| Writer::start(cluster, data, (home + 1) % count, last);
+        service.data.map(start).transpose()
+    };
+    let writer = client(cluster, home, 0)?;
+    cluster.must(home, service.harm)?;
+    let harmed = Instant::now();
+    cluster.wait(
+        0,
+        PATIENCE,
+        "the monitor to fail",
+        |said| said.stdout.contains("Failcounts"),
+        "pcs resource failcount show S",
+    )?;
+    let former = home;
+    let (home, recovery) = serves(cluster, service, 0, Some((harmed, None)))?;
+    keeps_data(cluster, service, writer, (former, home))?;
+    lab::bench::until_idle(cluster, 0)?;
+
+    let observer = (home + 1) % count;
+    let writer = client(cluster, home, 1_000_000)?;
+    let name = cluster.lab.hosts()[home].name().to_owned();
+    let lost = Instant::now();
+    cluster.lab.host(&name)?.crash()?;
+    let (now, failover) = serves(cluster, service, observer, Some((lost, Some(home))))?;
+    cluster.reboot(home)?;
+    cluster.wait_online(observer, count, PATIENCE)?;
+    keeps_data(cluster, service, writer, (home, now))?;
+    Ok(Outcome::Works { recovery, failover })
+}
+
+/// Looks whether a service that replicates data has lost any when it went from one host to another, and waits until
+/// the former one follows.
+fn keeps_data(
+    cluster: &Cluster,
+    service: &Service,
+    writer: Option<Writer>,
+    (former, now): (usize, usize),
+) -> Result<(), LabError> {
+    let (Some(data), Some(writer)) = (service.data, writer) else { return Ok(()) };
+    writer.finish(cluster)?;
+    if former == now {
+        return Ok(());
+    }
+    let what = "the former host to follow the new one";
+    cluster.wait(former, PATIENCE, what, |said| said.code == 0, data.follows)
+}
+
+/// Waits until the service works somewhere, but not on a host that was lost; returns where, and how long it took.
+fn serves(
+    cluster: &Cluster,
+    service: &Service,
+    observer: usize,
+    since: Option<(Instant, Option<usize>)>,
+) -> Result<(usize, Duration), LabError> {
+    let (began, lost) = since.unwrap_or((Instant::now(), None));
+    let resource = if service.promoted { "S-clone" } else { "S" };
+    let mut said = String::new();
+    while began.elapsed() < PATIENCE {
+        said = cluster.run(observer, &format!("crm_resource -W -r {resource}"))?.stdout;
+        let active = said.lines().filter(|line| !service.promoted || line.ends_with("Promoted"));
+        let names = active.filter_map(|line| line.split("is running on: ").nth(1));
+        let names: Vec<&str> = names.filter_map(|rest| rest.split_whitespace().next()).collect();
+        let hosts = cluster.lab.hosts();
+        let home = hosts.iter().position(|host| names.first() == Some(&host.name()));
+        if let Some(home) = home.filter(|home| Some(*home) != lost)
+            && cluster.run(home, service.works)?.code == 0
+        {
+            return Ok((home, began.elapsed()));
+        }
+        lab::face::pause(Duration::from_millis(20));
+    }
+    Err(LabError::Command {
+        command: service.works.to_owned(),
+        reason: format!("the service does not work after {} s: {said}", PATIENCE.as_secs()),
+    })
+}
+
+/// Boots the hosts that lost the power, and waits for them.
+fn revive(cluster: &mut Cluster) -> Result<(), LabError> {
+    for number in 0..cluster.lab.hosts().len() {
+        if !cluster.lab.hosts()[number].is_up() {
+            cluster.reboot(number)?;
+        }
+    }
+    cluster.wait_online(0, cluster.lab.hosts().len(), PATIENCE)
+}
+
+/// Leaves nothing of a service for the next one.
+fn clear(cluster: &mut Cluster) -> Result<(), LabError> {
+    revive(cluster)?;
+    cluster.must(0, "pcs property set stonith-enabled=false")?;
+    let ids = "crm_resource -l | sed 's/:.*//' | sort -u | grep -vx power";
+    cluster
+        .must(0, &format!("ids=$({ids}); [ -z \"$ids\" ] || pcs resource delete $ids --force"))?;
+    cluster.must(0, "! pcs stonith config power >/dev/null 2>&1 || pcs stonith delete power")?;
+    cluster.must(0, "pcs resource cleanup")?;
+    lab::bench::until_idle(cluster, 0)
+}

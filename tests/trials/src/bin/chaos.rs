@@ -1,0 +1,7 @@
+//! `cargo run --release --bin chaos`: random faults on a cluster of real processes.
+
+use clap::Parser as _;
+
+fn main() -> std::process::ExitCode {
+    trials::chaos::main(trials::chaos::Options::parse())
+}

@@ -1,0 +1,99 @@
+//! `cargo run --bin kernels -- COMMAND`: hosts with kernels of their own.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{Args, Parser, Subcommand};
+use lab::LabError;
+use lab::face::{complain, own_arguments, run_in_lab};
+use trials::kernels::{
+    balancer, keepalived, make_system, missing, package, power, services, storage, watchdog,
+};
+
+/// Tries on hosts with kernels of their own what namespaces cannot show. Needs root.
+#[derive(Debug, Parser)]
+#[command(name = "kernels")]
+enum Command {
+    /// Download a small Debian for the hosts (1 GB, some minutes)
+    Make { directory: PathBuf },
+    #[command(flatten)]
+    Story(Story),
+}
+
+#[derive(Debug, Subcommand)]
+enum Story {
+    /// A director with the kernel's own balancer, IPVS, and its real servers
+    Balancer(Hosts),
+    /// The cost of a request and the loss of a server, beside keepalived
+    Keepalived(Hosts),
+    /// A cluster by docs/install.md, an upgrade, a loss of power, removal
+    Package {
+        #[command(flatten)]
+        hosts: Hosts,
+        /// The package to upgrade to [default: PACKAGE]
+        #[arg(value_parser = existing)]
+        next: Option<PathBuf>,
+    },
+    /// A fence agent cuts the power of a host that is no longer heard
+    Power(Hosts),
+    /// NFS, iSCSI and systemd units: each recovers from a fault and a lost host
+    Services {
+        #[command(flatten)]
+        hosts: Hosts,
+        /// Try only this service
+        name: Option<String>,
+    },
+    /// A database on a replicated disk, whose host fails again and again
+    Storage {
+        #[command(flatten)]
+        hosts: Hosts,
+        /// How often the host fails
+        #[arg(default_value_t = storage::FAILOVERS)]
+        times: u32,
+    },
+    /// A watchdog resets the host of a daemon that hangs, and none at a restart or stop
+    Watchdog(Hosts),
+}
+
+#[derive(Debug, Args)]
+struct Hosts {
+    /// The directory that `make` was given
+    #[arg(value_parser = system)]
+    directory: PathBuf,
+    /// The package that `packaging/deb` has built
+    #[arg(value_parser = existing)]
+    package: PathBuf,
+}
+
+fn existing(path: &str) -> std::io::Result<PathBuf> {
+    std::fs::canonicalize(path)
+}
+
+fn system(path: &str) -> Result<PathBuf, String> {
+    missing(path.as_ref()).map_or_else(|| existing(path).map_err(|error| error.to_string()), Err)
+}
+
+fn main() -> ExitCode {
+    match Command::parse() {
+        Command::Make { directory } => {
+            make_system(&directory).map_or_else(|text| complain(&text), |()| ExitCode::SUCCESS)
+        }
+        Command::Story(story) => run_in_lab(&own_arguments(), true, || run(story).map(|()| true)),
+    }
+}
+
+fn run(story: Story) -> Result<(), LabError> {
+    match story {
+        Story::Balancer(hosts) => balancer::tell(&hosts.directory, &hosts.package),
+        Story::Keepalived(hosts) => keepalived::tell(&hosts.directory, &hosts.package),
+        Story::Package { hosts, next } => {
+            package::tell(&hosts.directory, &hosts.package, next.as_ref().unwrap_or(&hosts.package))
+        }
+        Story::Power(hosts) => power::tell(&hosts.directory, &hosts.package),
+        Story::Services { hosts, name } => {
+            services::tell(&hosts.directory, &hosts.package, &name.unwrap_or_default())
+        }
+        Story::Storage { hosts, times } => storage::tell(&hosts.directory, &hosts.package, times),
+        Story::Watchdog(hosts) => watchdog::tell(&hosts.directory, &hosts.package),
+    }
+}

@@ -1,0 +1,187 @@
+//! The events of a round, as the judge and the second fault see them.
+
+use std::fmt;
+
+use super::fault::Fault;
+use lab::journal::Entry;
+
+/// A host's index in the lab.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct HostId(pub(super) usize);
+
+impl HostId {
+    pub(super) fn all(count: usize) -> impl Iterator<Item = Self> + Clone {
+        (0..count).map(Self)
+    }
+
+    pub(super) fn parse(name: &str) -> Option<Self> {
+        name.strip_prefix("ser")?.parse::<usize>().ok()?.checked_sub(1).map(Self)
+    }
+}
+
+impl fmt::Display for HostId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "ser{}", self.0 + 1)
+    }
+}
+
+/// A resource of the cluster under test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Resource(pub(super) &'static str);
+
+impl Resource {
+    /// Prefers the last host and returns there. All other resources are sticky.
+    pub(super) const RETURNING: Self = Self("a");
+    /// `c` and `d` form a group.
+    pub(super) const PRIMITIVES: [Self; 4] = [Self::RETURNING, Self("b"), Self("c"), Self("d")];
+    /// Runs on every host and is promoted on one.
+    pub(super) const PROMOTABLE: Self = Self("p");
+
+    fn parse(id: &str) -> Option<Self> {
+        Self::PRIMITIVES.into_iter().chain([Self::PROMOTABLE]).find(|resource| resource.0 == id)
+    }
+}
+
+impl fmt::Display for Resource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.0)
+    }
+}
+
+/// An action of a resource agent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    Start,
+    Stop,
+    Promote,
+    Demote,
+}
+
+impl Action {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Start => "start",
+            Self::Stop => "stop",
+            Self::Promote => "promote",
+            Self::Demote => "demote",
+        }
+    }
+
+    fn parse(name: &str) -> Option<Self> {
+        let all = [Self::Start, Self::Stop, Self::Promote, Self::Demote];
+        all.into_iter().find(|action| action.name() == name)
+    }
+}
+
+/// An injected fault, or an observation of the agents, the power switch or the logs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Event {
+    FaultBegan {
+        host: HostId,
+        fault: Fault,
+    },
+    FaultEnded {
+        host: HostId,
+        fault: Fault,
+    },
+    ActionBegan {
+        host: HostId,
+        resource: Resource,
+        action: Action,
+    },
+    ActionEnded {
+        host: HostId,
+        resource: Resource,
+        action: Action,
+    },
+    ResourceDied {
+        host: HostId,
+        resource: Resource,
+    },
+    /// A fence agent was called. `target` is `None` if the call named no host.
+    FenceRequested {
+        by: HostId,
+        target: Option<HostId>,
+    },
+    /// The power switch carried out a request.
+    Fenced {
+        by: HostId,
+        target: HostId,
+    },
+    PoweredOff {
+        host: HostId,
+    },
+    Booted {
+        host: HostId,
+    },
+    LossLogged {
+        by: HostId,
+        node: HostId,
+    },
+    JoinLogged {
+        by: HostId,
+        node: HostId,
+    },
+}
+
+impl Event {
+    /// Parses a line of the journal of the test agent and the power switch.
+    pub(super) fn from_journal(line: &str) -> Option<Self> {
+        let entry = Entry::parse(line)?;
+        let host = HostId::parse(&entry.host)?;
+        let target = HostId::parse(&entry.resource);
+        Some(match entry.what.split_once(' ')? {
+            ("lost", _) => Self::PoweredOff { host },
+            ("fence", "begin") => Self::FenceRequested { by: host, target },
+            ("fence", _) => Self::Fenced { by: host, target: target? },
+            (action, stage) => {
+                let (resource, action) =
+                    (Resource::parse(&entry.resource)?, Action::parse(action)?);
+                if stage == "begin" {
+                    Self::ActionBegan { host, resource, action }
+                } else {
+                    Self::ActionEnded { host, resource, action }
+                }
+            }
+        })
+    }
+
+    /// Parses a line of a node's log. These events only time second faults; the judge does not rely on them.
+    pub(super) fn from_log(by: HostId, line: &str) -> Option<Self> {
+        let node = HostId::parse(line.rsplit_once(" node=")?.1.trim_matches('"'))?;
+        if line.contains(&format!("{node} is lost")) {
+            Some(Self::LossLogged { by, node })
+        } else {
+            // a node that begins to coordinate also logs its own join
+            let has_joined = node != by && line.contains(&format!("{node} joined"));
+            has_joined.then_some(Self::JoinLogged { by, node })
+        }
+    }
+}
+
+impl fmt::Display for Event {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::FaultBegan { host, fault } => write!(f, "FAULT: {host} {fault}"),
+            Self::FaultEnded { host, fault } => write!(f, "end of the fault: {host} {fault}"),
+            Self::ActionBegan { host, resource, action } => {
+                write!(f, "{host} begins to {} {resource}", action.name())
+            }
+            Self::ActionEnded { host, resource, action } => {
+                write!(f, "{host} completes the {} of {resource}", action.name())
+            }
+            Self::ResourceDied { host, resource } => write!(f, "{resource} dies on {host}"),
+            Self::FenceRequested { by, target: Some(target) } => {
+                write!(f, "{by} calls the fence agent for {target}")
+            }
+            Self::FenceRequested { by, target: None } => {
+                write!(f, "{by} calls the fence agent without a target")
+            }
+            Self::Fenced { by, target } => write!(f, "the device fences {target} for {by}"),
+            Self::PoweredOff { host } => write!(f, "{host} is off"),
+            Self::Booted { host } => write!(f, "{host} boots"),
+            Self::LossLogged { by, node } => write!(f, "{by} logs that {node} is lost"),
+            Self::JoinLogged { by, node } => write!(f, "{by} logs that {node} joined"),
+        }
+    }
+}

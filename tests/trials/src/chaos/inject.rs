@@ -1,0 +1,238 @@
+//! Begins and ends faults on the hosts.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::{Child, Stdio};
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+
+use super::disk::{disk_of, fill};
+use super::event::{HostId, Resource};
+use super::fault::Fault;
+use super::judge::Judge;
+use super::testbed::Testbed;
+use super::writers::reap;
+use lab::hosts::{LabError, io_error};
+
+pub(super) const NODE_DAEMON: &str = "systole node";
+const EXECUTOR: &str = "systole lrmd";
+
+/// In an uneven cut, every second peer is heard again this much earlier than the others.
+const UNEVEN_LEAD: Duration = Duration::from_millis(400);
+
+/// A fault that is in effect.
+#[derive(Debug)]
+pub(super) struct Injection {
+    pub(super) host: HostId,
+    pub(super) fault: Fault,
+    /// Tells apart the packet filters and files of faults that overlap.
+    tag: String,
+    /// The first process of the boot that the fault hit.
+    boot: Option<i32>,
+    duration: Duration,
+    /// The duration counts from here.
+    since: Instant,
+    /// The commands of an operator, while they run.
+    commands: Option<Child>,
+    stopped: Vec<Pid>,
+}
+
+impl Injection {
+    pub(super) fn begin(
+        bed: &mut Testbed,
+        host: HostId,
+        fault: Fault,
+        duration: Duration,
+        number: usize,
+    ) -> Result<Self, LabError> {
+        let mut injection = Self {
+            host,
+            fault,
+            tag: format!("chaos{number}"),
+            boot: bed.host(host).init_pid(),
+            duration,
+            since: Instant::now(),
+            commands: None,
+            stopped: Vec::new(),
+        };
+        let applied = injection.apply(bed);
+        bed.unless_off(host, applied)?;
+        injection.since = Instant::now();
+        Ok(injection)
+    }
+
+    fn apply(&mut self, bed: &mut Testbed) -> Result<(), LabError> {
+        let host = self.host;
+        match self.fault {
+            Fault::PowerLoss => {
+                let name = host.to_string();
+                bed.cluster.lab.host(&name)?.crash_and(|| bed.journal.lost(&name))?
+            }
+            Fault::CutCable | Fault::BriefCut => bed.host(host).cut(0),
+            Fault::UnevenCut => self.cut_unevenly(bed),
+            Fault::HearsNothing => self.filter(bed, &chain("input", "iifname eth0 drop")),
+            Fault::IsNotHeard => self.filter(bed, &chain("output", "oifname eth0 drop")),
+            Fault::LosesPackets => {
+                self.filter(bed, &chain("input", "iifname eth0 numgen random mod 5 0 drop"))
+            }
+            Fault::LosesLargePackets => {
+                self.filter(bed, &chain("input", "iifname eth0 meta length > 600 drop"))
+            }
+            Fault::StalledMessages | Fault::NoMessages => {
+                self.filter(bed, &chain("input", "tcp dport 5405 drop; tcp sport 5405 drop"))
+            }
+            Fault::PausedHost => bed.host(host).pause(),
+            Fault::PausedDaemon => self.stop_process(bed, NODE_DAEMON),
+            Fault::KilledDaemon => bed.host(host).kill(NODE_DAEMON).map(drop),
+            Fault::KilledExecutor => bed.host(host).kill(EXECUTOR).map(drop),
+            Fault::HungExecutor => {
+                self.stop_process(bed, EXECUTOR)?;
+                bed.cluster
+                    .must(host.0, &format!("rm -f /run/test-{}", Resource::PROMOTABLE))
+                    .map(drop)
+            }
+            Fault::FullDisk => fill(&self.ballast(bed)).map_err(io_error("fill a disk")),
+            Fault::OrderlyStop => self.spawn(bed, host, "pcs cluster stop --force"),
+            Fault::Maintenance => self.spawn(bed, host, "pcs property set maintenance-mode=true"),
+            Fault::StopInMaintenance => {
+                let peer = bed.hosts().find(|peer| *peer != host && bed.host(*peer).is_up());
+                let line = format!(
+                    "pcs property set maintenance-mode=true && pcs cluster stop {host} --force && \
+                     pcs property set maintenance-mode=false"
+                );
+                self.spawn(bed, peer.unwrap_or(host), &line)
+            }
+        }
+    }
+
+    fn ballast(&self, bed: &Testbed) -> PathBuf {
+        disk_of(bed.cluster.lab.directory(), &self.host.to_string()).join(&self.tag)
+    }
+
+    fn filter(&self, bed: &Testbed, table: &str) -> Result<(), LabError> {
+        let line = format!("echo 'table inet {} {{\n{table}}}' | nft -f -", self.tag);
+        bed.cluster.must(self.host.0, &line).map(drop)
+    }
+
+    /// The kernel ends this cut, so its length does not depend on the load of the machine.
+    fn cut_unevenly(&self, bed: &Testbed) -> Result<(), LabError> {
+        let peers = bed.hosts().filter(|peer| *peer != self.host);
+        let addresses = peers.filter_map(|peer| bed.host(peer).address(0));
+        let times = [self.duration, self.duration.saturating_sub(UNEVEN_LEAD)];
+        let elements: Vec<String> = addresses
+            .zip(times.iter().cycle().skip(self.duration.subsec_millis() as usize % 2))
+            .map(|(address, time)| format!("{address} timeout {}ms", time.as_millis()))
+            .collect();
+        let set = format!(
+            "set peers {{ type ipv4_addr; flags timeout; elements = {{ {} }}; }}\n",
+            elements.join(", ")
+        );
+        let input = chain("input", "ip saddr @peers drop");
+        self.filter(bed, &(set + &input + &chain("output", "ip daddr @peers drop")))
+    }
+
+    fn stop_process(&mut self, bed: &Testbed, program: &str) -> Result<(), LabError> {
+        self.stopped = bed.host(self.host).processes_like(program)?;
+        self.signal(Signal::SIGSTOP);
+        Ok(())
+    }
+
+    fn signal(&self, signal: Signal) {
+        for pid in &self.stopped {
+            // it may have ended meanwhile
+            let _sent = kill(*pid, signal);
+        }
+    }
+
+    /// Commands may fail, for example without quorum. That is no violation.
+    fn spawn(&mut self, bed: &Testbed, host: HostId, line: &str) -> Result<(), LabError> {
+        let mut command = bed.cluster.command(host.0, line)?;
+        let child =
+            command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+        self.commands = Some(child.map_err(io_error(format!("run `{line}`")))?);
+        Ok(())
+    }
+
+    /// Collects the operator's commands if they have ended.
+    pub(super) fn poll_commands(&mut self) {
+        if self.commands.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
+            (self.commands, self.since) = (None, Instant::now());
+        }
+    }
+
+    /// Tells whether the fault ends at a known time, and so does not wait for the cluster.
+    pub(super) fn is_timed(&self) -> bool {
+        self.commands.is_none() && !self.fault.is_permanent()
+    }
+
+    fn is_same_boot(&self, bed: &Testbed) -> bool {
+        let host = bed.host(self.host);
+        host.is_up() && host.init_pid() == self.boot
+    }
+
+    /// Tells whether the fault's time is over, or the cluster has removed it.
+    pub(super) fn is_over(&self, bed: &Testbed, judge: &Judge) -> bool {
+        let has_expired = self.commands.is_none() && self.since.elapsed() >= self.duration;
+        match self.fault {
+            Fault::HungExecutor => self.stopped.iter().all(|pid| kill(*pid, None).is_err()),
+            // a node that runs nothing need not be fenced
+            Fault::NoMessages if has_expired && judge.is_empty(self.host) => true,
+            // a pair may fence either end of the link
+            Fault::NoMessages if bed.hosts().count() == 2 => {
+                bed.hosts().any(|host| !bed.host(host).is_up())
+            }
+            Fault::NoMessages => !self.is_same_boot(bed),
+            Fault::PowerLoss | Fault::FullDisk | Fault::Maintenance | Fault::StopInMaintenance => {
+                has_expired
+            }
+            _ => has_expired || !self.is_same_boot(bed),
+        }
+    }
+
+    /// Undoes the fault. A host that has lost its power and a node that was stopped are started by the round.
+    pub(super) fn end(&self, bed: &Testbed) -> Result<(), LabError> {
+        let undone = match self.fault {
+            Fault::FullDisk => {
+                return fs::remove_file(self.ballast(bed)).map_err(io_error("empty a disk"));
+            }
+            _ if !self.is_same_boot(bed) => Ok(()),
+            Fault::CutCable | Fault::BriefCut => bed.host(self.host).mend(0),
+            Fault::UnevenCut
+            | Fault::HearsNothing
+            | Fault::IsNotHeard
+            | Fault::LosesPackets
+            | Fault::LosesLargePackets
+            | Fault::StalledMessages
+            | Fault::NoMessages => {
+                let line = format!("nft delete table inet {}", self.tag);
+                bed.cluster.must(self.host.0, &line).map(drop)
+            }
+            Fault::PausedHost => bed.host(self.host).resume(),
+            Fault::PausedDaemon => {
+                self.signal(Signal::SIGCONT);
+                Ok(())
+            }
+            Fault::PowerLoss
+            | Fault::KilledDaemon
+            | Fault::KilledExecutor
+            | Fault::HungExecutor
+            | Fault::OrderlyStop
+            | Fault::Maintenance
+            | Fault::StopInMaintenance => Ok(()),
+        };
+        bed.unless_off(self.host, undone).map(drop)
+    }
+}
+
+impl Drop for Injection {
+    fn drop(&mut self) {
+        self.commands.iter_mut().for_each(reap);
+    }
+}
+
+/// Returns a chain of nftables rules.
+fn chain(hook: &str, rules: &str) -> String {
+    format!("chain {hook} {{ type filter hook {hook} priority 0; {rules}; }}\n")
+}

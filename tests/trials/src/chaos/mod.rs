@@ -1,0 +1,138 @@
+//! `chaos`: random faults on a cluster of real processes with fencing.
+//!
+//! Each round has a scenario: a fault, a behaviour of the fence device, and often a second fault that waits for a
+//! step of the recovery. The resource agents and the power switch write a journal, from which the judge decides
+//! whether the cluster broke a rule. A round ends when the cluster has become healthy by itself.
+
+mod disk;
+mod event;
+mod fault;
+mod inject;
+mod judge;
+mod observer;
+mod report;
+mod round;
+mod scenario;
+mod testbed;
+mod violation;
+mod writers;
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use self::event::HostId;
+use self::fault::{FAULTS, Fault};
+use self::report::Totals;
+use self::round::{Abort, Runner};
+use self::scenario::Scenario;
+use self::testbed::Testbed;
+use lab::enter;
+use lab::face::{complain, note, out, own_arguments, run_in_lab};
+use lab::hosts::LabError;
+
+/// The sizes of clusters that are tried when none is named.
+const SIZES: [u8; 3] = [2, 3, 5];
+
+/// The time that a new cluster gets to start its resources.
+const START_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Injects random faults into clusters of real processes, and checks what they do. Needs root.
+#[derive(Clone, Debug, clap::Parser)]
+#[command(name = "chaos")]
+pub struct Options {
+    /// Rounds of faults for each size of cluster
+    #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
+    rounds: u32,
+    /// Only this many nodes, 2 to 8 [default: 2, then 3, then 5]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(2..=8))]
+    nodes: Option<u8>,
+    /// Decides which faults come
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    seed: u64,
+    /// The cluster must be healthy this soon after the faults
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    settle: u64,
+    /// Begin with this round of the seed
+    #[arg(long = "from", value_name = "ROUND", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
+    first_round: u32,
+    /// Begin each round with this fault, for example power-loss
+    #[arg(long, value_name = "NAME", value_parser = parse_fault)]
+    fault: Option<Fault>,
+    /// Run this build of systole on the hosts [default: the one of this checkout]
+    #[arg(long, value_name = "PATH", value_parser = |path: &str| std::fs::canonicalize(path))]
+    program: Option<PathBuf>,
+}
+
+/// Runs `chaos`, each size of cluster in a lab of its own.
+pub fn main(options: Options) -> ExitCode {
+    let program = match options.program.clone().map_or_else(crate::program::systole, Ok) {
+        Ok(program) => program,
+        Err(error) => return complain(&model::with_causes(&error)),
+    };
+    let mut all_well = true;
+    for nodes in options.nodes.map_or(SIZES.to_vec(), |nodes| vec![nodes]) {
+        let mut arguments = own_arguments();
+        if options.nodes.is_none() {
+            arguments.push(OsString::from(format!("--nodes={nodes}")));
+        }
+        all_well &=
+            run_in_lab(&arguments, true, || run(&options, nodes, &program)) == ExitCode::SUCCESS;
+    }
+    if all_well { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+fn parse_fault(name: &str) -> Result<Fault, String> {
+    let found = FAULTS.iter().find(|(_, known, _)| *known == name);
+    found
+        .map(|(fault, ..)| *fault)
+        .ok_or_else(|| format!("use one of {}", FAULTS.map(|(_, name, _)| name).join(", ")))
+}
+
+fn run(options: &Options, nodes: u8, program: &Path) -> Result<bool, LabError> {
+    let bed = Testbed::build(nodes, program)?;
+    let mut runner = Runner::new(bed, START_TIMEOUT).map_err(|abort| match abort {
+        Abort::Violation(violation) => LabError::Journal(format!("before round 1: {violation}")),
+        Abort::Lab(error) => error,
+    })?;
+    let mut totals = Totals::new(nodes);
+    for round in (options.first_round..=u32::MAX).take(options.rounds as usize) {
+        let scenario = Scenario::draw(options.seed, nodes.into(), round, options.fault);
+        let (record, outcome) = runner.run(&scenario, Duration::from_secs(options.settle));
+        let faults = report::describe(&scenario, &record);
+        match outcome {
+            Ok(took) => {
+                totals.add(&record, Some(took));
+                note(&format!("round {round}: {faults}; well again after {} ms", took.as_millis()));
+            }
+            Err(Abort::Violation(violation)) => {
+                totals.add(&record, None);
+                note(&format!("round {round}: {faults}; VIOLATED: {violation}"));
+                note(&report::timeline(&record));
+                note(&runner.bed.output(HostId(0), "pcs status"));
+                runner.bed.keep_disks();
+                note(&format!("The hosts' logs are in {}.", enter::directory().display()));
+                note(&format!("To repeat the round: {}", options.repetition(nodes, round)));
+                break; // later rounds would only repeat it
+            }
+            Err(Abort::Lab(error)) => return Err(error),
+        }
+    }
+    out(&totals.to_string());
+    Ok(totals.is_clean())
+}
+
+impl Options {
+    /// Returns the command that draws the faults of a round again.
+    fn repetition(&self, nodes: u8, round: u32) -> String {
+        let fault = FAULTS.iter().find(|(fault, ..)| Some(*fault) == self.fault);
+        let fault = fault.map(|(_, name, _)| format!(" --fault {name}")).unwrap_or_default();
+        let program = self.program.as_ref().map(|path| format!(" --program {}", path.display()));
+        format!(
+            "cargo run --release --bin chaos -- --nodes {nodes} --seed {} --from {round} --rounds 1{fault}{}",
+            self.seed,
+            program.unwrap_or_default()
+        )
+    }
+}

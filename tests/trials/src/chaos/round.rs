@@ -1,0 +1,356 @@
+//! Runs one round: injects the faults of a scenario, boots hosts that are off, and waits until the cluster is healthy.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::{Duration, Instant};
+
+use super::event::{Event, HostId, Resource};
+use super::fault::Fault;
+use super::inject::{Injection, NODE_DAEMON};
+use super::judge::Judge;
+use super::observer::Observer;
+use super::scenario::{DEVICE_DELAY, Device, Scenario, Step, Strike, TOKEN_MS, Victim};
+use super::testbed::Testbed;
+use super::violation::{Symptom, Violation};
+use lab::face::pause;
+use lab::hosts::{LabError, io_error};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The pause after a check of the status that failed. A check runs several commands on each host.
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The cluster must stay healthy for this long, because it notices a fault only after a token.
+const STEADY_TIME: Duration = Duration::from_millis(TOKEN_MS);
+
+/// The time that the cluster gets, besides `--settle`, to detect a node that is only half dead.
+const DETECTION_TIME: Duration = Duration::from_secs(60);
+
+/// A member applies a change a moment after the one that acknowledged it.
+const REPLICATION_TIME: Duration = Duration::from_secs(5);
+
+/// The reason why a round ends early.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Abort {
+    #[error(transparent)]
+    Violation(#[from] Violation),
+    #[error(transparent)]
+    Lab(#[from] LabError),
+}
+
+/// The record of a round.
+#[derive(Debug, Default)]
+pub(super) struct Record {
+    /// The events, each with the time since the start of the round at which it was seen.
+    pub(super) timeline: Vec<(Duration, Event)>,
+    /// The injected faults, each with its duration and the step that it waited for.
+    pub(super) faults: Vec<(HostId, Strike, Option<Step>)>,
+}
+
+/// The cluster and the knowledge about it that outlasts a round.
+#[derive(Debug)]
+pub(super) struct Runner {
+    pub(super) bed: Testbed,
+    observer: Observer,
+    judge: Judge,
+    dc: HostId,
+}
+
+impl Runner {
+    /// Waits until the new cluster is healthy. Resources move freely while it is configured, so only their places
+    /// are noted.
+    pub(super) fn new(bed: Testbed, timeout: Duration) -> Result<Self, Abort> {
+        let (mut observer, mut judge) = (bed.observer(), Judge::new(bed.hosts().count()));
+        let began = Instant::now();
+        loop {
+            for event in observer.poll().map_err(io_error("read the journal"))? {
+                match judge.observe(event) {
+                    Ok(()) | Err(Violation::NeedlessMove { .. }) => {}
+                    Err(violation) => return Err(violation.into()),
+                }
+            }
+            match judge.check_placement().and_then(|()| bed.check_status(&judge)) {
+                Ok(dc) => return Ok(Self { bed, observer, judge, dc }),
+                Err(symptom) if began.elapsed() > timeout => {
+                    return Err(Violation::Unhealthy { waited: timeout, symptom }.into());
+                }
+                Err(_) => pause(CHECK_INTERVAL),
+            }
+        }
+    }
+
+    /// Runs a round. Returns its record, and the time from the end of the faults until the cluster was healthy.
+    pub(super) fn run(
+        &mut self,
+        scenario: &Scenario,
+        settle: Duration,
+    ) -> (Record, Result<Duration, Abort>) {
+        self.judge.begin_round();
+        let now = Instant::now();
+        let mut round = Round {
+            promoted: self.judge.promoted().unwrap_or(self.dc),
+            runner: self,
+            scenario,
+            record: Record::default(),
+            began: now,
+            calm_since: now,
+            injections: Vec::new(),
+            awaited: scenario.second,
+            steps: VecDeque::new(),
+            boots: BTreeMap::new(),
+            device_fails_until: None,
+            next_operation: now,
+        };
+        let outcome = round.run(settle);
+        (round.record, outcome)
+    }
+}
+
+/// A round in progress.
+struct Round<'a> {
+    runner: &'a mut Runner,
+    scenario: &'a Scenario,
+    record: Record,
+    began: Instant,
+    /// The last time at which the lab began or ended a fault.
+    calm_since: Instant,
+    promoted: HostId,
+    injections: Vec<Injection>,
+    /// The second fault, until it strikes.
+    awaited: Option<(Step, Strike)>,
+    /// The steps that have not been compared with the awaited one yet.
+    steps: VecDeque<(Step, HostId)>,
+    /// The time at which each host that is off boots.
+    boots: BTreeMap<HostId, Instant>,
+    device_fails_until: Option<Instant>,
+    /// The time at which the operator next looks at the cluster.
+    next_operation: Instant,
+}
+
+impl Round<'_> {
+    fn run(&mut self, settle: Duration) -> Result<Duration, Abort> {
+        self.set_device().map_err(io_error("set the power switch"))?;
+        for strike in [self.scenario.first].into_iter().chain(self.scenario.simultaneous) {
+            self.strike(strike, None)?;
+        }
+        // the time of the first good check, and the length of the timeline before it
+        let mut healthy: Option<(Instant, usize)> = None;
+        let mut next_check = Instant::now();
+        let mut symptom = Symptom::Unsteady;
+        loop {
+            pause(POLL_INTERVAL);
+            self.advance()?;
+            let seen = self.record.timeline.len();
+            healthy = healthy.filter(|(_, length)| *length == seen);
+            if let Err(found) = self.check_lab() {
+                (healthy, symptom) = (None, found);
+            } else if Instant::now() >= next_check {
+                let asked = Instant::now();
+                match (self.check_cluster(), healthy) {
+                    (Ok(()), Some((since, _))) => {
+                        self.observe()?;
+                        if self.record.timeline.len() == seen {
+                            self.check_changes()?;
+                            return Ok(since.saturating_duration_since(self.calm_since));
+                        }
+                    }
+                    (Ok(()), None) => {
+                        (healthy, symptom) = (Some((asked, seen)), Symptom::Unsteady);
+                        next_check = asked + STEADY_TIME;
+                    }
+                    (Err(found), _) => {
+                        (healthy, symptom) = (None, found);
+                        next_check = Instant::now() + CHECK_INTERVAL;
+                    }
+                }
+            }
+            let needs_detection = self.has_had(Fault::is_permanent);
+            let waited = if needs_detection { settle + DETECTION_TIME } else { settle };
+            let is_calm = self.device_fails_until.is_none()
+                && !self.injections.iter().any(Injection::is_timed);
+            if healthy.is_none() && is_calm && self.calm_since.elapsed() > waited {
+                return Err(Violation::Unhealthy { waited, symptom }.into());
+            }
+        }
+    }
+
+    fn first_victim(&self) -> Option<HostId> {
+        self.record.faults.first().map(|(host, ..)| *host)
+    }
+
+    fn has_had(&self, is_it: impl Fn(Fault) -> bool) -> bool {
+        self.record.faults.iter().any(|(_, strike, _)| is_it(strike.fault))
+    }
+
+    /// A slow or late device stays so for the whole round: the cluster must become healthy with it.
+    fn set_device(&mut self) -> std::io::Result<()> {
+        let (power, device) = (&self.runner.bed.power, self.scenario.device);
+        let delay_if = |kind| if device == kind { DEVICE_DELAY } else { Duration::ZERO };
+        power.slow_down(delay_if(Device::Slow))?;
+        power.act_late(delay_if(Device::Late))?;
+        if let Device::Failing(duration) = device {
+            power.break_down(true)?;
+            self.device_fails_until = Some(Instant::now() + duration);
+        }
+        Ok(())
+    }
+
+    /// Judges the events that the hosts have reported since the last call.
+    fn observe(&mut self) -> Result<(), Abort> {
+        for event in self.runner.observer.poll().map_err(io_error("read the journal"))? {
+            self.judge(event)?;
+        }
+        Ok(())
+    }
+
+    /// Judges an event that the lab causes, after all that has happened before it.
+    fn announce(&mut self, event: Event) -> Result<(), Abort> {
+        self.observe()?;
+        Ok(self.judge(event)?)
+    }
+
+    fn judge(&mut self, event: Event) -> Result<(), Violation> {
+        self.record.timeline.push((self.began.elapsed(), event));
+        self.steps.extend(self.first_victim().and_then(|first| Step::of(event, first)));
+        self.runner.judge.observe(event)
+    }
+
+    /// Begins a fault on its victim, or on the next host that is up. `at` is the awaited step and its host.
+    fn strike(&mut self, strike: Strike, at: Option<(Step, HostId)>) -> Result<(), Abort> {
+        let wanted = match strike.victim {
+            Victim::Host(host) => Some(host),
+            Victim::Dc => Some(self.runner.dc),
+            Victim::Promoted => Some(self.promoted),
+            Victim::Actor => at.map(|(_, actor)| actor),
+            Victim::First => self.first_victim(),
+        };
+        let bed = &self.runner.bed;
+        let mut candidates =
+            bed.hosts().cycle().skip(wanted.map_or(0, |host| host.0)).take(bed.hosts().count());
+        let Some(host) = candidates.find(|host| bed.host(*host).is_up()) else { return Ok(()) };
+        let Strike { fault, duration, .. } = strike;
+        self.announce(Event::FaultBegan { host, fault })?;
+        self.record.faults.push((host, strike, at.map(|(step, _)| step)));
+        if fault == Fault::HungExecutor {
+            self.announce(Event::ResourceDied { host, resource: Resource::PROMOTABLE })?;
+        }
+        let number = self.record.faults.len();
+        self.injections.push(Injection::begin(
+            &mut self.runner.bed,
+            host,
+            fault,
+            duration,
+            number,
+        )?);
+        self.calm_since = Instant::now();
+        if fault == Fault::PowerLoss {
+            self.boots.insert(host, self.calm_since + duration);
+        }
+        Ok(())
+    }
+
+    /// Does everything that is due.
+    fn advance(&mut self) -> Result<(), Abort> {
+        self.observe()?;
+        while let Some((step, actor)) = self.steps.pop_front() {
+            if let Some((_, strike)) = self.awaited.take_if(|(awaited, _)| *awaited == step) {
+                self.strike(strike, Some((step, actor)))?;
+            }
+        }
+        self.injections.iter_mut().for_each(Injection::poll_commands);
+        while let Some(index) =
+            self.injections.iter().position(|it| it.is_over(&self.runner.bed, &self.runner.judge))
+        {
+            let injection = self.injections.remove(index);
+            injection.end(&self.runner.bed)?;
+            self.announce(Event::FaultEnded { host: injection.host, fault: injection.fault })?;
+            self.calm_since = Instant::now();
+        }
+        if self.device_fails_until.take_if(|until| Instant::now() >= *until).is_some() {
+            self.runner.bed.power.break_down(false).map_err(io_error("set the power switch"))?;
+            self.calm_since = Instant::now();
+        }
+        self.boot_hosts()?;
+        self.operate();
+        Ok(())
+    }
+
+    fn boot_hosts(&mut self) -> Result<(), Abort> {
+        for host in self.runner.bed.hosts() {
+            if self.runner.bed.host(host).is_up() {
+                continue;
+            }
+            let now = Instant::now();
+            if now >= *self.boots.entry(host).or_insert(now + self.scenario.boot_delay) {
+                self.boots.remove(&host);
+                self.runner.bed.power_on(host)?;
+                self.announce(Event::Booted { host })?;
+                self.runner.bed.start_services(host)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Undoes what the operator did in this round, once the timed faults are over: starts stopped nodes and ends
+    /// maintenance. A command can fail or take effect late, so the state is looked at again and again.
+    fn operate(&mut self) {
+        let is_busy = self.injections.iter().any(|injection| !injection.fault.is_permanent());
+        if is_busy || Instant::now() < self.next_operation {
+            return;
+        }
+        let bed = &self.runner.bed;
+        for (host, strike, _) in &self.record.faults {
+            // a node of a pair leaves when its disk is full for ten seconds
+            let may_be_stopped =
+                matches!(strike.fault, Fault::OrderlyStop | Fault::StopInMaintenance)
+                    || (strike.fault == Fault::FullDisk && bed.hosts().count() == 2);
+            if may_be_stopped && !bed.runs(*host, NODE_DAEMON) {
+                bed.output(*host, "pcs cluster start");
+            }
+        }
+        if let Some(host) = self.host_in_maintenance() {
+            bed.output(host, "pcs property set maintenance-mode=false");
+        }
+        self.next_operation = Instant::now() + STEADY_TIME;
+    }
+
+    /// Returns a host whose copy of the configuration has maintenance mode set.
+    fn host_in_maintenance(&self) -> Option<HostId> {
+        let bed = &self.runner.bed;
+        let query = "crm_attribute --type crm_config --name maintenance-mode --query --quiet";
+        let mut hosts = bed.hosts().filter(|_| self.has_had(Fault::sets_maintenance));
+        hosts.find(|host| bed.output(*host, query).trim() == "true")
+    }
+
+    /// Checks the signs of health that need no command on a host.
+    fn check_lab(&self) -> Result<(), Symptom> {
+        if let Some(injection) = self.injections.first() {
+            return Err(Symptom::FaultRemains { host: injection.host, fault: injection.fault });
+        }
+        if let Some(host) = self.boots.keys().next() {
+            return Err(Symptom::HostOff { host: *host });
+        }
+        self.runner.judge.check_placement()?;
+        self.device_fails_until.map_or(Ok(()), |_| Err(Symptom::DeviceFails))
+    }
+
+    fn check_cluster(&mut self) -> Result<(), Symptom> {
+        let dc = self.runner.bed.check_status(&self.runner.judge)?;
+        if self.host_in_maintenance().is_some() {
+            return Err(Symptom::InMaintenance);
+        }
+        self.runner.dc = dc;
+        Ok(())
+    }
+
+    fn check_changes(&self) -> Result<(), Violation> {
+        let check = self.runner.bed.changes_check();
+        let began = Instant::now();
+        loop {
+            let is_last = began.elapsed() > REPLICATION_TIME;
+            match check() {
+                Err(_) if !is_last => pause(CHECK_INTERVAL),
+                outcome => return outcome,
+            }
+        }
+    }
+}

@@ -1,0 +1,237 @@
+//! Draws the faults of a round from the seed, the size of the cluster and the round's number.
+
+use std::fmt;
+use std::time::Duration;
+
+use super::event::{Action, Event, HostId};
+use super::fault::{FAULTS, Fault};
+
+/// The token of the cluster under test.
+pub(super) const TOKEN_MS: u64 = 1000;
+
+/// The time that a slow or late fence device takes.
+pub(super) const DEVICE_DELAY: Duration = Duration::from_secs(3);
+
+/// The behaviour of the fence device during a round.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Device {
+    Working,
+    /// The agent waits before it sends its request, so the request is lost if the agent's host is.
+    Slow,
+    /// The device accepts the request at once and acts later, whatever has become of the agent.
+    Late,
+    /// Every call fails for this long.
+    Failing(Duration),
+}
+
+/// A step of a recovery at which the second fault strikes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Step {
+    LossSeen,
+    AgentAsked,
+    SwitchedOff,
+    StopBegun,
+    StartBegun,
+    PromoteBegun,
+    Booted,
+    Rejoining,
+}
+
+impl Step {
+    const ALL: [Self; 8] = [
+        Self::LossSeen,
+        Self::AgentAsked,
+        Self::SwitchedOff,
+        Self::StopBegun,
+        Self::StartBegun,
+        Self::PromoteBegun,
+        Self::Booted,
+        Self::Rejoining,
+    ];
+
+    /// Returns the step that an event marks, and the host that takes it. `first` is the victim of the first fault.
+    pub(super) fn of(event: Event, first: HostId) -> Option<(Self, HostId)> {
+        match event {
+            Event::LossLogged { by, .. } => Some((Self::LossSeen, by)),
+            Event::FenceRequested { by, .. } => Some((Self::AgentAsked, by)),
+            Event::Fenced { by, .. } => Some((Self::SwitchedOff, by)),
+            Event::ActionBegan { host, action: Action::Stop, .. } => Some((Self::StopBegun, host)),
+            Event::ActionBegan { host, action: Action::Start, .. } => {
+                Some((Self::StartBegun, host))
+            }
+            Event::ActionBegan { host, action: Action::Promote, .. } => {
+                Some((Self::PromoteBegun, host))
+            }
+            Event::Booted { host } => Some((Self::Booted, host)),
+            Event::JoinLogged { by, node } if node == first => Some((Self::Rejoining, by)),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::LossSeen => "loss seen",
+            Self::AgentAsked => "agent asked",
+            Self::SwitchedOff => "host switched off",
+            Self::StopBegun => "stop begun",
+            Self::StartBegun => "start begun",
+            Self::PromoteBegun => "promote begun",
+            Self::Booted => "host booted",
+            Self::Rejoining => "node rejoining",
+        })
+    }
+}
+
+/// The host that a fault hits. Roles are resolved when the fault begins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Victim {
+    Host(HostId),
+    /// The DC when the cluster was last healthy.
+    Dc,
+    /// The host of the promoted instance at the start of the round.
+    Promoted,
+    /// The host that takes the awaited step.
+    Actor,
+    /// The victim of the first fault.
+    First,
+}
+
+/// A planned fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Strike {
+    pub(super) fault: Fault,
+    pub(super) victim: Victim,
+    pub(super) duration: Duration,
+}
+
+/// The plan of one round.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Scenario {
+    pub(super) device: Device,
+    /// The time for which a fenced host stays off.
+    pub(super) boot_delay: Duration,
+    pub(super) first: Strike,
+    /// A fault that begins together with the first one.
+    pub(super) simultaneous: Option<Strike>,
+    /// A fault that waits for a step of the recovery.
+    pub(super) second: Option<(Step, Strike)>,
+}
+
+impl Scenario {
+    /// Draws a round. `first` replaces the random choice of the first fault.
+    pub(super) fn draw(seed: u64, nodes: usize, round: u32, first: Option<Fault>) -> Self {
+        let mut random = Random(fastrand::Rng::with_seed(seed));
+        let base = random.0.u64(..);
+        random.0.seed(base ^ ((nodes as u64) << 32) ^ u64::from(round));
+        let step = (random.below(2) == 0).then(|| random.pick(&Step::ALL));
+        // most steps are reached only if a node is lost
+        let needs_loss = step.is_some() && random.below(5) != 0;
+        let drawn = random.fault(|fault| !needs_loss || fault.silences());
+        let any = Victim::Host(HostId(random.below(nodes)));
+        let victim = match step {
+            Some(Step::PromoteBegun) => Victim::Promoted,
+            // the resource that prefers the last host is stopped elsewhere when that host is back
+            Some(Step::StopBegun) => Victim::Host(HostId(nodes - 1)),
+            _ => random.pick(&[any, any, Victim::Dc, Victim::Promoted]),
+        };
+        let shortest_ms = if needs_loss { 2 * TOKEN_MS } else { TOKEN_MS / 2 };
+        let first = random.strike(first.unwrap_or(drawn), victim, shortest_ms);
+
+        let fault = random.fault(|fault| fault.combines_with(first.fault));
+        let other = Victim::Host(HostId(random.below(nodes)));
+        let victim = match step {
+            Some(_) => {
+                random.pick(&[Victim::Actor, Victim::Actor, Victim::Dc, Victim::First, other])
+            }
+            None => random.pick(&[Victim::First, other]),
+        };
+        let another = random.strike(fault, victim, TOKEN_MS / 2);
+        let failing = Device::Failing(random.millis(TOKEN_MS, 6 * TOKEN_MS));
+        let device = match random.below(8) {
+            0 => Device::Slow,
+            1 | 2 => Device::Late,
+            3 => failing,
+            _ => Device::Working,
+        };
+        Self {
+            device,
+            boot_delay: random.millis(200, 3 * TOKEN_MS),
+            first,
+            simultaneous: (step.is_none() && random.below(3) == 0).then_some(another),
+            second: step.map(|step| (step, another)),
+        }
+    }
+}
+
+/// Draws the parts of a scenario.
+struct Random(fastrand::Rng);
+
+impl Random {
+    fn below(&mut self, limit: usize) -> usize {
+        self.0.usize(..limit)
+    }
+
+    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.below(choices.len())]
+    }
+
+    fn millis(&mut self, least: u64, most: u64) -> Duration {
+        Duration::from_millis(self.0.u64(least..=most))
+    }
+
+    fn fault(&mut self, is_allowed: impl Fn(Fault) -> bool) -> Fault {
+        let allowed = FAULTS.iter().filter(|(fault, ..)| is_allowed(*fault));
+        let weighted: Vec<Fault> =
+            allowed.flat_map(|(fault, _, weight)| std::iter::repeat_n(*fault, *weight)).collect();
+        self.pick(&weighted)
+    }
+
+    fn strike(&mut self, fault: Fault, victim: Victim, shortest_ms: u64) -> Strike {
+        let duration = match fault {
+            Fault::BriefCut | Fault::UnevenCut => self.millis(TOKEN_MS - 150, TOKEN_MS + 150),
+            Fault::KilledDaemon | Fault::KilledExecutor => Duration::ZERO,
+            // longer than the five seconds for which a late daemon still sends heartbeats
+            Fault::PausedDaemon => self.millis(shortest_ms, 7 * TOKEN_MS),
+            // the host wakes after it is lost, and in a pair before the delayed fencing
+            Fault::PausedHost if shortest_ms < TOKEN_MS && self.below(3) != 0 => {
+                self.millis(TOKEN_MS, 2 * TOKEN_MS)
+            }
+            // half of the faults end while the cluster is still reacting
+            _ if self.below(2) == 0 => self.millis(shortest_ms, 5 * TOKEN_MS / 2),
+            _ => self.millis(shortest_ms, 6 * TOKEN_MS),
+        };
+        Strike { fault, victim, duration }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_round_depends_on_its_seed_and_number_only() {
+        assert_eq!(Scenario::draw(7, 3, 12, None), Scenario::draw(7, 3, 12, None));
+        assert_ne!(Scenario::draw(7, 3, 12, None), Scenario::draw(8, 3, 12, None));
+        assert_ne!(Scenario::draw(7, 3, 12, None), Scenario::draw(7, 3, 13, None));
+    }
+
+    #[test]
+    fn every_fault_step_and_device_is_drawn() {
+        let rounds: Vec<Scenario> =
+            (1..=1000).map(|round| Scenario::draw(1, 3, round, None)).collect();
+        let seconds = || rounds.iter().filter_map(|round| round.second);
+        for (fault, name, _) in FAULTS {
+            assert!(rounds.iter().any(|round| round.first.fault == fault), "{name}");
+            assert!(seconds().any(|(_, strike)| strike.fault == fault), "{name}");
+        }
+        for step in Step::ALL {
+            assert!(seconds().any(|(awaited, _)| awaited == step), "{step}");
+        }
+        for device in [Device::Working, Device::Slow, Device::Late] {
+            assert!(rounds.iter().any(|round| round.device == device), "{device:?}");
+        }
+        assert!(rounds.iter().any(|round| matches!(round.device, Device::Failing(_))));
+    }
+}

@@ -1,0 +1,382 @@
+//! Hosts with kernels of their own, for what namespaces cannot show: a watchdog that resets its host, a
+//! kernel module, a real loss of power.
+//!
+//! Each kernel is a process (user-mode Linux), so no virtualisation is needed. The hosts share a system
+//! that [`make_system`] downloads once, and write to disks of their own, which outlive a loss of power.
+//! They are up after about 15 s. `cargo run --bin kernels` has the command line.
+
+pub mod balancer;
+pub mod keepalived;
+pub mod package;
+pub mod power;
+pub mod services;
+pub mod storage;
+mod traced;
+pub mod watchdog;
+
+use std::fs;
+use std::net::Ipv4Addr;
+use std::os::unix::fs::PermissionsExt;
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
+
+use lab::cluster::{PASSWORD, Said};
+use lab::enter::find_program;
+use lab::face::pause;
+use lab::hosts::{HostPlan, LabError, io_error, ip, run};
+
+/// The kernel, of Debian's package `user-mode-linux`.
+const KERNEL: &str = "linux.uml";
+
+/// The file that [`make_system`] leaves when it is done.
+const COMPLETE: &str = "made-for-the-lab";
+
+/// A host with systemd takes 15 s on an idle machine, and minutes on a busy one.
+const BOOT_TIME_MAX: Duration = Duration::from_secs(900);
+
+/// How long a command may take: hosts share a busy machine, and a kernel in a process is slow.
+const PATIENCE: Duration = Duration::from_secs(600);
+
+/// How often the end of a command is looked for.
+const INTERVAL: Duration = Duration::from_millis(20);
+
+/// The size of a host's disk; it takes only what is written.
+const DISK: &str = "4G";
+
+/// The size of its second disk, `/dev/ubdb`, which is empty.
+const DATA: u64 = 256 << 20;
+
+/// Tells what this machine lacks, and how to get it.
+pub fn missing(system: &Path) -> Option<String> {
+    if !lab::enter::is_root() {
+        return Some("hosts with kernels of their own need root".to_owned());
+    }
+    for (program, package) in [(KERNEL, "user-mode-linux"), ("mkfs.ext4", "e2fsprogs")] {
+        if find_program(program).is_none() {
+            return Some(format!(
+                "`{program}` is not installed; on Debian: apt-get install {package}"
+            ));
+        }
+    }
+    if !Path::new("/dev/net/tun").exists() {
+        return Some("this machine has no /dev/net/tun; load the module tun".to_owned());
+    }
+    (!system.join(COMPLETE).exists()).then(|| {
+        format!(
+            "{0} has no system for the hosts; 'cargo run --bin kernels -- make {0}' downloads \
+             one (1 GB, some minutes)",
+            system.display()
+        )
+    })
+}
+
+/// Downloads a small Debian that all hosts share.
+///
+/// # Errors
+/// A program is missing, or the download failed.
+pub fn make_system(system: &Path) -> Result<(), String> {
+    if find_program("debootstrap").is_none() {
+        return Err("`debootstrap` is not installed; on Debian: apt-get install debootstrap".into());
+    }
+    let script = include_str!("make-system.sh");
+    let made = Command::new("sh").args(["-c", script, "make-system.sh"]).arg(system).status();
+    match made {
+        Ok(status) if status.success() => Ok(()),
+        Ok(status) => Err(format!("no system was made in {}: {status}", system.display())),
+        Err(error) => Err(format!("cannot run sh: {error}")),
+    }
+}
+
+/// A host. Its directory is `/lab` there.
+#[derive(Debug)]
+pub struct KernelHost {
+    name: String,
+    address: Ipv4Addr,
+    system: PathBuf,
+    directory: PathBuf,
+    kernel: Option<Child>,
+    commands: u32,
+}
+
+/// Boots hosts `ser1`, `ser2`, … on one bridge, and waits until all are up. Must be called inside a lab
+/// (see [`lab::enter`]); `directory` keeps their disks.
+///
+/// # Errors
+/// What could not be made, or which host did not come up.
+pub fn boot_all(count: u8, system: &Path, directory: &Path) -> Result<Vec<KernelHost>, LabError> {
+    // the kernel's first process must be in the system that it boots from
+    let first = system.join("first");
+    let written = fs::write(&first, include_str!("first.sh"));
+    let made = written.and_then(|()| fs::set_permissions(&first, PermissionsExt::from_mode(0o755)));
+    made.map_err(io_error(format!("write {}", first.display())))?;
+    ip("link set lo up")?;
+    ip("link add br0 address 02:00:00:00:00:01 type bridge forward_delay 0")?;
+    ip("address add 172.25.0.254/24 dev br0")?;
+    ip("link set br0 up")?;
+    let plans: Vec<(String, Ipv4Addr)> = HostPlan::numbered(count, 1)
+        .into_iter()
+        .filter_map(|plan| Some((plan.name, *plan.addresses.first()?)))
+        .collect();
+    let names: String = plans.iter().map(|(name, address)| format!("{address} {name}\n")).collect();
+    let mut hosts = Vec::new();
+    for (name, address) in plans {
+        let directory = directory.join(&name);
+        let shared = directory.join("shared");
+        fs::create_dir_all(&shared).map_err(io_error(format!("make {}", shared.display())))?;
+        let write = |file: &str, text: &str| {
+            fs::write(shared.join(file), text).map_err(io_error(format!("write {file} for {name}")))
+        };
+        write("hosts", &format!("127.0.0.1 localhost\n{names}"))?;
+        write("serve.sh", include_str!("serve.sh"))?;
+        let disk = directory.join("disk").display().to_string();
+        run("mkfs.ext4", &["-q", "-F", disk.as_str(), DISK])?;
+        let data = fs::File::create(directory.join("data")).and_then(|file| file.set_len(DATA));
+        data.map_err(io_error("make a second disk"))?;
+        let system = system.to_owned();
+        ip(&format!("tuntap add tap-{name} mode tap"))?;
+        ip(&format!("link set tap-{name} master br0 up"))?;
+        let mut host = KernelHost { name, address, system, directory, kernel: None, commands: 0 };
+        host.switch_on()?;
+        hosts.push(host);
+    }
+    for host in &hosts {
+        host.wait_for_boot(None)?;
+    }
+    Ok(hosts)
+}
+
+impl KernelHost {
+    /// Returns the hostname.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns its address.
+    pub fn address(&self) -> Ipv4Addr {
+        self.address
+    }
+
+    /// Returns the directory that this host sees as `/lab`.
+    pub fn shared(&self) -> PathBuf {
+        self.directory.join("shared")
+    }
+
+    /// Returns what its kernel and its first processes say.
+    pub fn console(&self) -> PathBuf {
+        self.directory.join("console")
+    }
+
+    /// Returns what its kernel has said since it got power.
+    pub fn said(&self) -> String {
+        String::from_utf8_lossy(&fs::read(self.console()).unwrap_or_default()).into_owned()
+    }
+
+    /// Gives the host power. It is up when [`KernelHost::wait_for_boot`] returns.
+    ///
+    /// # Errors
+    /// The kernel could not be started.
+    pub fn switch_on(&mut self) -> Result<(), LabError> {
+        if self.kernel.is_some() {
+            return Ok(());
+        }
+        let kernel = find_program(KERNEL).unwrap_or_else(|| KERNEL.into());
+        let (shared, cable) = (self.shared(), format!("tap-{}", self.name));
+        // a power switch cuts it first
+        ip(&format!("link set {cable} up"))?;
+        let console = fs::File::create(self.console());
+        let console = console.map_err(io_error("open the console's file"))?;
+        // what was asked of it before is not done in another life
+        for file in fs::read_dir(&shared).into_iter().flatten().flatten() {
+            if file.file_name().to_string_lossy().starts_with("do-") {
+                let _gone_already = fs::remove_file(file.path());
+            }
+        }
+        let child = Command::new(kernel)
+            .arg(format!("umid={}", self.name))
+            .arg(format!("uml_dir={}", self.directory.display()))
+            .args(["mem=400M", "rootfstype=hostfs", "ro", "init=/first"])
+            .arg(format!("rootflags={}", self.system.display()))
+            .arg(format!("ubd0={}", self.directory.join("disk").display()))
+            .arg(format!("ubd1={}", self.directory.join("data").display()))
+            .arg(format!("vec0:transport=tap,ifname=tap-{},depth=64", self.name))
+            .args(["quiet", "systemd.show_status=0", "con=null", "con0=fd:0,fd:1"])
+            .arg(format!("host={}", self.name))
+            .arg(format!("address={}/24", self.address))
+            .arg(format!("shared={}", shared.display()))
+            .arg(format!("power={}", lab::power::directory(self.lab()).display()))
+            .stdin(Stdio::null())
+            .stdout(console)
+            .stderr(Stdio::null())
+            .process_group(0)
+            .spawn()
+            .map_err(io_error(format!("start {KERNEL}")))?;
+        // the switch ends the kernel and its children
+        let group = i32::try_from(child.id()).map_or(0, |id| -id);
+        self.kernel = Some(child);
+        let known = lab::power::connect(self.lab(), &self.name, group, &[cable]);
+        known.map_err(io_error("tell the power switch"))
+    }
+
+    fn lab(&self) -> &Path {
+        self.directory.parent().unwrap_or(&self.directory)
+    }
+
+    /// Takes the power from the host: its kernel and all in it end at once.
+    pub fn power_off(&mut self) {
+        let Some(mut kernel) = self.kernel.take() else { return };
+        lab::power::disconnect(self.lab(), &self.name);
+        if let Ok(group) = i32::try_from(kernel.id()) {
+            let _gone = killpg(Pid::from_raw(group), Signal::SIGKILL);
+        }
+        let _collected = kernel.wait();
+    }
+
+    /// Returns how long the host has used a processor of this machine: its kernel, and every process in it.
+    pub fn processor_time(&self) -> Duration {
+        let Some(group) = self.kernel.as_ref().map(|kernel| kernel.id().to_string()) else {
+            return Duration::ZERO;
+        };
+        let mut ticks = 0;
+        for process in fs::read_dir("/proc").into_iter().flatten().flatten() {
+            let text = fs::read_to_string(process.path().join("stat")).unwrap_or_default();
+            // behind the name in brackets come state, parent and group; utime to cstime are fields 14 to 17
+            let fields: Vec<&str> =
+                text.rsplit(')').next().unwrap_or_default().split_whitespace().collect();
+            if fields.get(2) == Some(&group.as_str()) {
+                ticks += fields
+                    .iter()
+                    .skip(11)
+                    .take(4)
+                    .filter_map(|field| field.parse::<u64>().ok())
+                    .sum::<u64>();
+            }
+        }
+        Duration::from_millis(ticks * 10)
+    }
+
+    /// Tells whether its kernel has ended.
+    pub fn is_off(&mut self) -> bool {
+        self.kernel.as_mut().is_none_or(|kernel| !matches!(kernel.try_wait(), Ok(None)))
+    }
+
+    /// Waits until the host has switched itself off.
+    ///
+    /// # Errors
+    /// It still runs.
+    pub fn wait_for_end(&mut self) -> Result<(), LabError> {
+        let deadline = Instant::now() + PATIENCE;
+        while !self.is_off() {
+            if Instant::now() > deadline {
+                return Err(LabError::Journal(format!("{} does not switch itself off", self.name)));
+            }
+            pause(INTERVAL);
+        }
+        self.power_off();
+        Ok(())
+    }
+
+    /// Returns the identity of the host's last boot.
+    pub fn boot_id(&self) -> Option<String> {
+        let text = fs::read_to_string(self.shared().join("boot")).ok()?;
+        Some(text.trim().to_owned()).filter(|text| !text.is_empty())
+    }
+
+    /// Waits until the host is up in another boot than `former`, and returns which.
+    ///
+    /// # Errors
+    /// It did not come up.
+    pub fn wait_for_boot(&self, former: Option<&str>) -> Result<String, LabError> {
+        let deadline = Instant::now() + BOOT_TIME_MAX;
+        loop {
+            if let Some(boot) = self.boot_id().filter(|boot| Some(boot.as_str()) != former) {
+                return Ok(boot);
+            }
+            if Instant::now() > deadline {
+                let said: Vec<String> = self.said().lines().map(str::to_owned).collect();
+                let reason = said[said.len().saturating_sub(20)..].join("\n");
+                return Err(LabError::Boot { host: self.name.clone(), reason });
+            }
+            pause(INTERVAL);
+        }
+    }
+
+    /// Runs a command line on the host, and waits at most so long for its end.
+    ///
+    /// # Errors
+    /// It has not ended, for instance because the host has.
+    pub fn run(&mut self, line: &str, patience: Duration) -> Result<Said, LabError> {
+        self.commands += 1;
+        let (shared, number) = (self.shared(), self.commands);
+        let file = |kind: &str| shared.join(format!("{kind}-{number}"));
+        let began = Instant::now();
+        let asked = fs::write(file("new"), line).and_then(|()| fs::rename(file("new"), file("do")));
+        asked.map_err(io_error(format!("ask {}", self.name)))?;
+        loop {
+            let end = fs::read_to_string(file("end"));
+            if let Some(code) = end.ok().and_then(|text| text.trim().parse().ok()) {
+                let said = fs::read(file("out")).unwrap_or_default();
+                let stdout = String::from_utf8_lossy(&said).into_owned();
+                return Ok(Said { stdout, stderr: String::new(), code, took: began.elapsed() });
+            }
+            if began.elapsed() > patience {
+                return Err(LabError::Command {
+                    command: line.to_owned(),
+                    reason: format!("{} has not answered for {} s", self.name, patience.as_secs()),
+                });
+            }
+            pause(INTERVAL);
+        }
+    }
+}
+
+impl Drop for KernelHost {
+    fn drop(&mut self) {
+        self.power_off();
+    }
+}
+
+/// Repeats a command line until it succeeds.
+fn until(host: &mut KernelHost, line: &str) -> Result<(), LabError> {
+    let deadline = Instant::now() + PATIENCE;
+    while host.run(line, PATIENCE)?.code != 0 {
+        if Instant::now() > deadline {
+            let reason = must(host, "pcs status --full; pcs status history | tail -n 40")?;
+            return Err(LabError::Command { command: line.to_owned(), reason });
+        }
+        pause(Duration::from_millis(200));
+    }
+    Ok(())
+}
+
+/// Waits until a host has the cluster's address, and returns which.
+fn home(hosts: &mut [KernelHost]) -> Result<usize, LabError> {
+    let deadline = Instant::now() + PATIENCE;
+    while Instant::now() < deadline {
+        for (number, host) in hosts.iter_mut().enumerate() {
+            if host.run("ip address show eth0 | grep -q 172.25.0.100", PATIENCE)?.code == 0 {
+                return Ok(number);
+            }
+        }
+    }
+    Err(LabError::Journal(must(&mut hosts[0], "pcs status --full")?))
+}
+
+/// Makes hosts known to each other. A busy one may be too slow for the first try, and a person would repeat it.
+fn authenticate(host: &mut KernelHost, names: &str) -> Result<(), LabError> {
+    until(host, &format!("pcs host auth {names} -u hacluster -p {PASSWORD}"))
+}
+
+/// Runs a command line, wants it to succeed, and returns what it said.
+fn must(host: &mut KernelHost, line: &str) -> Result<String, LabError> {
+    let said = host.run(line, PATIENCE)?;
+    if said.code == 0 {
+        return Ok(said.stdout);
+    }
+    let reason = format!("exit status {} on {}\n{}", said.code, host.name(), said.stdout.trim());
+    Err(LabError::Command { command: line.to_owned(), reason })
+}

@@ -1,0 +1,206 @@
+//! Services that need a kernel or a systemd of their own, each behind one address: a client goes on using it after its
+//! monitor has failed, and after its host has lost the power.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use super::{KernelHost, PATIENCE, authenticate, boot_all, must, traced, until};
+use lab::face::{out, pause};
+use lab::hosts::LabError;
+
+/// A service of the group `S`, which has the address 172.25.0.100.
+struct Service {
+    name: &'static str,
+    /// Typed on each host of the cluster after each boot.
+    prepare: &'static str,
+    create: &'static [&'static str],
+    /// Succeeds on the client as long as the service works.
+    uses: &'static str,
+    /// Typed on its host to break it.
+    harm: &'static str,
+}
+
+const ADDRESS: &str = "pcs resource create address ocf:heartbeat:IPaddr2 ip=172.25.0.100 --group S";
+
+/// keepalived as most tutorials have it: its script starts haproxy again, and gives the address away when that fails.
+const OLD_PAIR: &str = "\
+mkdir -p /root/old && cd /root/old
+echo 'pidof haproxy || { systemctl start haproxy; sleep 3; pidof haproxy || systemctl stop keepalived; }' > check.sh
+for priority in 100 90; do cat > $priority.conf <<END
+vrrp_script check {
+    script \"/root/old/check.sh\"
+    interval 10
+}
+vrrp_instance S {
+    interface eth0
+    virtual_router_id 60
+    priority $priority
+    nopreempt
+    virtual_ipaddress {
+        172.25.0.100/24
+    }
+    track_script {
+        check
+    }
+}
+END
+done";
+
+const SERVICES: [Service; 4] = [
+    Service {
+        name: "nfsserver, exportfs",
+        // the hosts' own file system is an overlay, which cannot be exported
+        prepare: "mkdir -p /srv/files && { mountpoint -q /srv/files || mount -t tmpfs files /srv/files; } && \
+                  echo served > /srv/files/text",
+        create: &[
+            "pcs resource create server ocf:heartbeat:nfsserver nfsv4_only=true op monitor interval=10s --group S",
+            "pcs resource create files ocf:heartbeat:exportfs clientspec=172.25.0.0/24 directory=/srv/files fsid=0 \
+             options=rw op monitor interval=10s --group S",
+            ADDRESS,
+        ],
+        uses: "umount -fl /mnt 2>/dev/null; timeout 30 mount -t nfs4 -o soft,timeo=20 172.25.0.100:/ /mnt && \
+               grep -q served /mnt/text",
+        harm: "exportfs -u 172.25.0.0/24:/srv/files",
+    },
+    Service {
+        name: "iSCSITarget, iSCSILogicalUnit",
+        prepare: "truncate -s 16M /srv/blocks",
+        // the limits that the agents propose, ten seconds, are too short here
+        create: &[
+            "pcs resource create daemon systemd:tgt --group S",
+            "pcs resource create target ocf:heartbeat:iSCSITarget implementation=tgt tid=1 allowed_initiators=ALL \
+             iqn=iqn.2020-01.test.lab:blocks --no-default-ops op monitor interval=10s timeout=300s --group S",
+            "pcs resource create blocks ocf:heartbeat:iSCSILogicalUnit implementation=tgt lun=1 path=/srv/blocks \
+             target_iqn=iqn.2020-01.test.lab:blocks --no-default-ops op monitor interval=10s timeout=300s --group S",
+            ADDRESS,
+        ],
+        uses: "timeout 10 iscsi-readcapacity16 -s iscsi://172.25.0.100/iqn.2020-01.test.lab:blocks/1 | grep -q 16777216",
+        harm: "tgtadm --lld iscsi --mode target --op delete --force --tid 1",
+    },
+    Service {
+        name: "systemd:haproxy",
+        prepare: "printf '%s\\n' 'defaults' ' mode http' ' timeout client 5s' 'frontend web' ' bind *:80' ' monitor-uri /alive' \
+                  > /etc/haproxy/haproxy.cfg",
+        create: &[
+            OLD_PAIR,
+            "cd /root/old && pcs import --apply ser1=100.conf ser2=90.conf check.sh",
+        ],
+        uses: "curl -fso /dev/null --max-time 5 http://172.25.0.100/alive",
+        harm: "systemctl kill --signal=KILL haproxy",
+    },
+    Service {
+        name: "systemd:apache2",
+        prepare: "true",
+        create: &[
+            "pcs resource create apache systemd:apache2 op monitor interval=10s --group S",
+            ADDRESS,
+        ],
+        uses: "curl -fso /dev/null --max-time 5 http://172.25.0.100/",
+        harm: "systemctl kill --signal=KILL apache2",
+    },
+];
+
+/// Calls of the system take ten times as long here, so agents get more time.
+const DEFAULTS: [&str; 2] =
+    ["pcs property set stonith-enabled=false", "pcs resource op defaults update timeout=300s"];
+
+/// Boots two hosts and a client, and tries the services whose names contain a word, one after the other.
+///
+/// # Errors
+/// What went otherwise.
+pub fn tell(system: &Path, package: &Path, word: &str) -> Result<(), LabError> {
+    let chosen: Vec<&Service> = SERVICES.iter().filter(|one| one.name.contains(word)).collect();
+    if chosen.is_empty() {
+        let names = SERVICES.map(|service| service.name).join("; ");
+        return Err(LabError::Journal(format!("`{word}` is not tried; these are: {names}")));
+    }
+    out("booting two hosts and a client");
+    let mut hosts = boot_all(3, system, &lab::enter::directory())?;
+    let mut client = hosts.pop().ok_or_else(|| LabError::Journal("no client".to_owned()))?;
+    for host in &mut hosts {
+        traced::install(host, package)?;
+    }
+    authenticate(&mut hosts[0], "ser1 ser2")?;
+    for line in [
+        "pcs cluster setup services ser1 ser2",
+        "pcs cluster enable --all",
+        "pcs cluster start --all --wait",
+    ]
+    .iter()
+    .chain(&DEFAULTS)
+    {
+        must(&mut hosts[0], line)?;
+    }
+    out("| agent | back after a failed monitor | back after the loss of its host |");
+    out("|---|---|---|");
+    for service in &chosen {
+        let (recovery, failover) = try_one(&mut hosts, &mut client, service)?;
+        out(&format!(
+            "| {} | {:.1} s | {:.1} s |",
+            service.name,
+            recovery.as_secs_f64(),
+            failover.as_secs_f64()
+        ));
+    }
+    out(&format!("{} services, 0 failed", chosen.len()));
+    Ok(())
+}
+
+/// Returns how long a client could not use the service after each fault.
+fn try_one(
+    hosts: &mut [KernelHost],
+    client: &mut KernelHost,
+    service: &Service,
+) -> Result<(Duration, Duration), LabError> {
+    for host in &mut *hosts {
+        must(host, service.prepare)?;
+    }
+    for line in service.create {
+        must(&mut hosts[0], line)?;
+    }
+    until(&mut hosts[0], "pcs status wait")?;
+    used(hosts, client, service)?;
+
+    let home = super::home(hosts)?;
+    let name = hosts[home].name().to_owned();
+    let harmed = Instant::now();
+    must(&mut hosts[home], service.harm)?;
+    until(&mut hosts[home], &format!("pcs resource failcount | grep -q '{name}: 1'"))?;
+    used(hosts, client, service)?;
+    let recovery = harmed.elapsed();
+    until(&mut hosts[home], "pcs status wait")?;
+
+    let home = super::home(hosts)?;
+    let (next, former) = (1 - home, hosts[home].boot_id());
+    let lost = Instant::now();
+    hosts[home].power_off();
+    used(&mut hosts[next..=next], client, service)?;
+    let failover = lost.elapsed();
+    hosts[home].switch_on()?;
+    hosts[home].wait_for_boot(former.as_deref())?;
+    until(&mut hosts[next], "pcs status nodes | grep -q ' Online: ser1 ser2'")?;
+    must(&mut hosts[next], "pcs resource delete S")?;
+    until(&mut hosts[next], "pcs status wait")?;
+    Ok((recovery, failover))
+}
+
+/// Waits until the client can use the service.
+fn used(
+    hosts: &mut [KernelHost],
+    client: &mut KernelHost,
+    service: &Service,
+) -> Result<(), LabError> {
+    let deadline = Instant::now() + PATIENCE;
+    loop {
+        let said = client.run(service.uses, PATIENCE)?;
+        if said.code == 0 {
+            return Ok(());
+        }
+        if Instant::now() > deadline {
+            let status = must(&mut hosts[0], "pcs status --full; pcs status history | tail -n 40")?;
+            let reason = format!("{}\n{status}", said.stdout);
+            return Err(LabError::Command { command: service.uses.to_owned(), reason });
+        }
+        pause(Duration::from_millis(100));
+    }
+}

@@ -1,0 +1,162 @@
+//! The way back to Pacemaker.
+
+use cib::Element;
+use cib::move_over::{self, Mark, Phase, SavedNode};
+use client::agent_files;
+
+use super::finding::{Finding, Report};
+use super::{Error, cluster, configuration, progress, say};
+
+const NEXT_STEPS: &str = "\
+The cluster is ready. Its resources keep running, but are not monitored until the last step.
+  1. On one node:   cp /usr/sbin/systole /root/ && pcs cluster stop --all
+  2. On all nodes:  install the old packages, with corosync and pacemaker masked meanwhile (see moving.md)
+  3. On all nodes:  systemctl enable --now corosync pacemaker pcsd
+  4. On that node:  /root/systole move-back finish";
+
+/// Runs `systole move-back prepare`.
+pub(super) fn prepare(force: bool) -> Result<(), Error> {
+    if !cluster::is_systole() {
+        return Err(Error::SystoleIsDown);
+    }
+    let document = cluster::query()?;
+    let mut findings = configuration::unsettled(&document);
+    findings.extend(only_in_systole(&document));
+    super::accept(&Report { findings }, force)?;
+    cluster::save(Phase::Leaving)?;
+    say(NEXT_STEPS);
+    Ok(())
+}
+
+/// Returns what Pacemaker may lack.
+fn only_in_systole(document: &Element) -> Vec<Finding> {
+    // Pacemaker's packages bring their own provider back.
+    let is_ours = |agent: &pcs::agent::AgentName| {
+        agent.standard == "ocf"
+            && agent.provider.as_deref() != Some("pacemaker")
+            && agent_files::is_built_in(agent)
+            && agent_files::program(agent).is_none()
+    };
+    let agents = super::agents(document).into_iter().filter(|(agent, _)| is_ours(agent));
+    let mut all: Vec<Finding> = agents
+        .map(|(agent, id)| {
+            let text = format!("the agent {agent} of {id} is built into Systole, and no file has it");
+            Finding::blocker(text, "install it (resource-agents has those of the provider heartbeat), or replace the resource")
+        })
+        .collect();
+    if let Some(schema) =
+        document.get("validate-with").filter(|schema| schema.starts_with("pacemaker-4"))
+    {
+        let text = format!("the configuration has the schema {schema}, which Pacemaker 2 refuses");
+        all.push(Finding::blocker(
+            text,
+            "for Pacemaker 3 add --force; for an older one see 'With a stop' in moving.md",
+        ));
+    }
+    all
+}
+
+/// Runs `systole move-back finish`.
+pub(super) fn finish(force: bool) -> Result<(), Error> {
+    if cluster::is_systole() {
+        return Err(Error::PacemakerIsDown);
+    }
+    let mark = Mark::of(&cluster::query()?)
+        .filter(|mark| mark.phase == Phase::Leaving)
+        .ok_or(Error::NotPrepared)?;
+    progress("Waiting until Pacemaker has found all nodes and resources ...");
+    let is_complete = || {
+        Ok(client::move_over::state(&cluster::query()?)
+            .nodes
+            .iter()
+            .all(|node| node.online && !node.pending))
+    };
+    match cluster::wait_for("the start of all nodes", is_complete) {
+        Err(Error::Timeout(_)) if force => {}
+        result => result?,
+    }
+    cluster::wait_until_idle()?;
+    restore_attributes()?;
+    cluster::wait_until_idle()?;
+    let objections = client::move_over::objections(&cluster::query()?);
+    if !objections.is_empty() && !force {
+        return Err(Error::Refused(client::move_over::refusal(
+            &objections,
+            "systole move-back finish --force",
+        )));
+    }
+    cluster::set_maintenance(false)?;
+    // The mark stays, so that a later Systole knows that its old log is outdated.
+    cluster::set_mark(Mark { phase: Phase::Left, ..mark }, &[])?;
+    cluster::output(
+        "crm_attribute",
+        &["--type=crm_config", "--delete", "--name", move_over::SAVED],
+        None,
+    )?;
+    say("Pacemaker manages the cluster again.");
+    Ok(())
+}
+
+fn restore_attributes() -> Result<(), Error> {
+    let lost = || {
+        cluster::query().map(|document| {
+            lost_attributes(&move_over::saved(&document), &cluster::nodes(&document))
+        })
+    };
+    let attributes = lost()?;
+    for [node, name, value] in &attributes {
+        let arguments =
+            [format!("--node={node}"), format!("--name={name}"), format!("--update={value}")];
+        cluster::output("attrd_updater", &arguments.each_ref().map(String::as_str), None)?;
+    }
+    cluster::wait_for("the writing of the attributes", || Ok(lost()?.is_empty()))?;
+    progress(&format!("Transient attributes restored: {}", attributes.len()));
+    Ok(())
+}
+
+/// Returns the node, name and value of each saved attribute that no probe has set again.
+///
+/// A node that no longer runs its resources has rebooted. Its promotion scores would favour outdated data.
+fn lost_attributes(saved: &[SavedNode], present: &[SavedNode]) -> Vec<[String; 3]> {
+    let mut lost = Vec::new();
+    for before in saved {
+        let Some(now) = present.iter().find(|now| now.id == before.id) else { continue };
+        if !before.running.is_empty() && !before.running.iter().any(|id| now.running.contains(id)) {
+            continue;
+        }
+        let missing = before
+            .attributes
+            .iter()
+            .filter(|(name, _)| now.attributes.iter().all(|(known, _)| known != name));
+        lost.extend(missing.map(|(name, value)| [now.name.clone(), name.clone(), value.clone()]));
+    }
+    lost
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn node(attributes: &[(&str, &str)], running: &[&str]) -> [SavedNode; 1] {
+        [SavedNode {
+            id: "1".to_owned(),
+            name: "a".to_owned(),
+            attributes: attributes
+                .iter()
+                .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+                .collect(),
+            running: running.iter().map(|id| (*id).to_owned()).collect(),
+        }]
+    }
+
+    #[test]
+    fn what_a_probe_has_set_stays_and_a_rebooted_node_gets_nothing() {
+        let saved = node(&[("master-db", "10"), ("link", "up")], &["db", "power"]);
+        assert_eq!(
+            lost_attributes(&saved, &node(&[("master-db", "5")], &["db"])),
+            [["a", "link", "up"]]
+        );
+        assert!(lost_attributes(&saved, &node(&[], &[])).is_empty());
+        assert!(lost_attributes(&saved, &[]).is_empty());
+    }
+}

@@ -1,0 +1,165 @@
+//! The running cluster, through the installed tools: Pacemaker's or Systole's.
+
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use cib::Element;
+use cib::move_over::{self, Mark, Phase, SavedNode};
+use client::live::Live;
+use corosync_conf::{Conf, NodeEntry};
+
+use super::{Error, progress};
+
+/// How long the cluster may take for one step.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// Returns `true` if Systole's node daemon runs on this host.
+pub(super) fn is_systole() -> bool {
+    Live::connect("systole").is_ok()
+}
+
+/// Runs a program and returns what it prints.
+pub(super) fn output(
+    program: &str,
+    arguments: &[&str],
+    input: Option<&str>,
+) -> Result<String, Error> {
+    let failed = |reason: String| Error::Tool {
+        command: format!("{program} {}", arguments.join(" ")),
+        reason,
+    };
+    let path = format!("{}:/usr/sbin:/sbin", std::env::var("PATH").unwrap_or_default());
+    let mut command = Command::new(program);
+    command
+        .args(arguments)
+        .env("PATH", path)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
+    // These would turn the tools to a file.
+    command.env_remove("CIB_file").env_remove("CIB_shadow");
+    let done = command.spawn().and_then(|mut child| {
+        let written =
+            child.stdin.take().map(|mut pipe| pipe.write_all(input.unwrap_or_default().as_bytes()));
+        // The exit status says why a program has not read its input.
+        drop(written);
+        child.wait_with_output()
+    });
+    let done = done.map_err(|error| failed(client::hosts::reason(&error)))?;
+    if !done.status.success() {
+        let errors = String::from_utf8_lossy(&done.stderr);
+        return Err(failed(
+            errors.lines().next().map_or_else(|| done.status.to_string(), str::to_owned),
+        ));
+    }
+    Ok(String::from_utf8_lossy(&done.stdout).into_owned())
+}
+
+/// Returns the configuration with its status.
+pub(super) fn query() -> Result<Element, Error> {
+    cib::parse(&output("cibadmin", &["--query"], None)?).map_err(|error| Error::Tool {
+        command: "cibadmin --query".to_owned(),
+        reason: error.to_string(),
+    })
+}
+
+/// Returns the node that this host is.
+pub(super) fn local_node(conf: &Conf) -> Result<&NodeEntry, Error> {
+    let id = output("crm_node", &["--cluster-id"], None)?;
+    let node = conf.nodes.values().find(|node| node.id.to_string() == id.trim());
+    node.ok_or_else(|| {
+        Error::Conf(format!(
+            "{} has no node with the number {}; Systole needs a full nodelist",
+            conf.file,
+            id.trim()
+        ))
+    })
+}
+
+/// Sets a cluster property that people set, too, wherever it stands.
+pub(super) fn set_maintenance(is_on: bool) -> Result<(), Error> {
+    let value = is_on.to_string();
+    output(
+        "crm_attribute",
+        &["--type=crm_config", "--name=maintenance-mode", "--update", &value],
+        None,
+    )
+    .map(drop)
+}
+
+/// Sets the mark and the saved nodes in one change. The values can be too long for a command line.
+pub(super) fn set_mark(mark: Mark, nodes: &[SavedNode]) -> Result<(), Error> {
+    const SET: &str = "cib-bootstrap-options";
+    let pair = |name: &str, value: String| {
+        Element::new("nvpair")
+            .with("id", format!("{SET}-{name}"))
+            .with("name", name)
+            .with("value", value)
+    };
+    let set = Element::new("cluster_property_set")
+        .with("id", SET)
+        .with_child(pair(move_over::MARK, mark.to_string()))
+        .with_child(pair(move_over::SAVED, move_over::encode(nodes)));
+    output(
+        "cibadmin",
+        &["--modify", "--allow-create", "--scope=crm_config", "--xml-pipe"],
+        Some(&set.to_xml()),
+    )
+    .map(drop)
+}
+
+/// Waits until the cluster has nothing left to do.
+pub(super) fn wait_until_idle() -> Result<(), Error> {
+    output("crm_resource", &["--wait", &format!("--timeout={}s", PATIENCE.as_secs())], None)
+        .map(drop)
+}
+
+/// Waits until a condition holds; `what` names it in the error.
+#[allow(clippy::disallowed_methods, reason = "a command without an executor")]
+pub(super) fn wait_for(
+    what: &'static str,
+    mut holds: impl FnMut() -> Result<bool, Error>,
+) -> Result<(), Error> {
+    let began = Instant::now();
+    while !holds()? {
+        if began.elapsed() > PATIENCE {
+            return Err(Error::Timeout(what));
+        }
+        std::thread::sleep(Duration::from_millis(250));
+    }
+    Ok(())
+}
+
+/// Returns the transient attributes and the running resources of each node.
+pub(super) fn nodes(document: &Element) -> Vec<SavedNode> {
+    let state = client::move_over::state(document);
+    let states =
+        document.child("status").into_iter().flat_map(|status| status.children_named("node_state"));
+    let mut nodes: Vec<SavedNode> = states.map(SavedNode::of_state).collect();
+    for node in &mut nodes {
+        let running =
+            state.nodes.iter().filter(|known| known.id == node.id).flat_map(|known| &known.running);
+        // The instances of a clone get their numbers anew.
+        node.running = running.filter_map(|id| id.split(':').next()).map(str::to_owned).collect();
+    }
+    nodes
+}
+
+/// Turns maintenance mode on and saves the transient attributes in the configuration.
+pub(super) fn save(phase: Phase) -> Result<(), Error> {
+    progress("Turning maintenance mode on ...");
+    set_maintenance(true)?;
+    wait_until_idle()?;
+    let nodes = nodes(&query()?);
+    let mark = Mark { phase, time: jiff::Timestamp::now().as_second() };
+    set_mark(mark, &nodes)?;
+    let file = client::hosts::paths().cib_dir().join("cib.xml");
+    wait_for("the writing of cib.xml", || {
+        Ok(client::cib_source::read(&file).is_ok_and(|stored| Mark::of(&stored) == Some(mark)))
+    })?;
+    let counts: Vec<String> =
+        nodes.iter().map(|node| format!("{} of {}", node.attributes.len(), node.name)).collect();
+    progress(&format!("Saved the transient attributes: {}", counts.join(", ")));
+    Ok(())
+}

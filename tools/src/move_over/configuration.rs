@@ -1,0 +1,121 @@
+//! Checks of the whole cluster: its configuration and its state.
+
+use cib::Element;
+use client::move_over::{Objection, first_plan, state};
+use corosync_conf::Conf;
+
+use super::finding::Finding;
+
+const NOT_YET: &str = "Systole does not run this yet; remove it, or stay with Pacemaker";
+
+/// Agents that need corosync's libraries.
+const NEED_COROSYNC: [&str; 4] = ["controld", "o2cb", "lvmlockd", "clvm"];
+
+/// Returns what the cluster uses and Systole lacks.
+pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
+    let mut all = Vec::new();
+    let mut lacks = |text: String| all.push(Finding::blocker(text, NOT_YET));
+    if conf.quorum.device_model.is_some() {
+        lacks("the cluster has a quorum device".to_owned());
+    }
+    for element in document.child("configuration").into_iter().flat_map(Element::descendants) {
+        let id = element.id().unwrap_or_default();
+        match element.name() {
+            "bundle" => lacks(format!("{id} is a bundle")),
+            "rsc_ticket" => lacks(format!("the constraint {id} needs a ticket")),
+            "nvpair" if element.get("name") == Some("remote-node") => {
+                lacks(format!("{} is a guest node", element.get("value").unwrap_or(id)));
+            }
+            _ => {}
+        }
+    }
+    for (agent, id) in super::agents(document) {
+        if agent.is_remote() {
+            lacks(format!("{id} is a remote node"));
+        } else if agent.standard == "ocf" && NEED_COROSYNC.contains(&agent.kind.as_str()) {
+            lacks(format!("{id} ({agent}) needs the lock manager for shared storage"));
+        } else if ["nagios", "upstart"].contains(&agent.standard.as_str()) {
+            lacks(format!("{id} has an agent of the class {}", agent.standard));
+        }
+    }
+    let invalid = cib::validate::errors(document);
+    all.extend(invalid.iter().map(|error| {
+        Finding::blocker(
+            format!("Systole refuses the configuration: {}", error.what()),
+            "correct it with 'pcs cluster edit'",
+        )
+    }));
+    all.extend(conf.warnings.iter().map(|warning| {
+        Finding::warning(warning.in_file(&conf.file), "see 'man corosync.conf' of Systole")
+    }));
+    all
+}
+
+/// Returns the nodes that are away, and the changes that the cluster has not made yet.
+///
+/// The new program probes each resource and takes its parameters for applied, so a pending restart would be lost.
+pub(super) fn unsettled(document: &Element) -> Vec<Finding> {
+    let state = state(document);
+    let absent = state.nodes.iter().filter(|node| !node.online || node.pending || node.unclean);
+    let absent = absent.map(|node| {
+        Finding::blocker("the node is not online", "start it, or remove it from the cluster")
+            .on(&node.name)
+    });
+    let pending = first_plan(document).into_iter().filter(|action| !action.blocked).map(|action| {
+        let remedy = "let the cluster finish this outside maintenance mode ('crm_resource --wait')";
+        Finding::blocker(format!("a change is pending: {}", Objection::Action(action)), remedy)
+    });
+    absent.chain(pending).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn texts(resources: &str, constraints: &str, quorum: &str) -> Vec<String> {
+        let document = format!(
+            "<cib validate-with='pacemaker-3.9' epoch='1' num_updates='0' admin_epoch='0'><configuration><crm_config/><nodes/>\
+             <resources>{resources}</resources><constraints>{constraints}</constraints></configuration><status/></cib>"
+        );
+        let conf = format!(
+            "totem {{\nversion: 2\ncluster_name: c\n}}\nnodelist {{\nnode {{\nname: a\nnodeid: 1\nring0_addr: a\n}}\n}}\n\
+             quorum {{\nprovider: corosync_votequorum\n{quorum}}}\n"
+        );
+        let found = unsupported(
+            &cib::parse(&document).unwrap(),
+            &corosync_conf::load(conf, "conf").unwrap(),
+        );
+        found
+            .into_iter()
+            .filter(|finding| finding.remedy == NOT_YET)
+            .map(|finding| finding.text)
+            .collect()
+    }
+
+    #[test]
+    fn each_missing_feature_is_named() {
+        let plain = "<primitive id='ip' class='ocf' provider='heartbeat' type='IPaddr2'/>";
+        assert_eq!(texts(plain, "", ""), [""; 0]);
+        let resources = "<bundle id='b'><podman image='i'/></bundle><primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
+            <template id='t' class='ocf' provider='pacemaker' type='controld'/><primitive id='n' class='nagios' type='check_tcp'/>\
+            <primitive id='vm' class='ocf' provider='heartbeat' type='VirtualDomain'><meta_attributes id='m'>\
+            <nvpair id='g' name='remote-node' value='guest'/></meta_attributes></primitive>";
+        let expected = [
+            "the cluster has a quorum device",
+            "b is a bundle",
+            "guest is a guest node",
+            "the constraint k needs a ticket",
+            "far is a remote node",
+            "t (ocf:pacemaker:controld) needs the lock manager for shared storage",
+            "n has an agent of the class nagios",
+        ];
+        assert_eq!(
+            texts(
+                resources,
+                "<rsc_ticket id='k' rsc='vm' ticket='T'/>",
+                "device {\nmodel: net\n}\n"
+            ),
+            expected
+        );
+    }
+}

@@ -1,0 +1,137 @@
+//! Checks of this host: its key, agents, units, and its way to the other nodes.
+
+use std::path::Path;
+
+use cib::Element;
+use client::agent_files;
+use corosync_conf::{Conf, NodeEntry};
+
+use super::cluster::output;
+use super::finding::Finding;
+
+/// The packages that Systole's package replaces, on Debian and with rpm.
+const REPLACED: [&str; 9] = [
+    "corosync",
+    "pacemaker",
+    "pacemaker-cli",
+    "pacemaker-cli-utils",
+    "pacemaker-common",
+    "pacemaker-remote",
+    "pacemaker-schemas",
+    "pcs",
+    "sbd",
+];
+
+/// The units of the cluster itself.
+const OWN_UNITS: [&str; 5] = [
+    "corosync.service",
+    "corosync-notifyd.service",
+    "crm_mon.service",
+    "pacemaker.service",
+    "sbd.service",
+];
+
+/// Returns what would not work on this host.
+pub(super) fn findings(document: &Element, conf: &Conf, me: &NodeEntry) -> Vec<Finding> {
+    let mut all = Vec::from_iter(key(conf));
+    all.extend(agents(document));
+    all.extend(alerts(document));
+    all.extend(dependent_units());
+    all.extend(super::port::findings(conf, me));
+    all.into_iter().map(|finding| finding.on(me.name.as_str())).collect()
+}
+
+/// corosync can run without a key, and Systole cannot.
+fn key(conf: &Conf) -> Option<Finding> {
+    let error =
+        membership::heartbeat::cluster_key(conf, &client::hosts::paths().corosync_authkey())
+            .err()?;
+    let remedy = "Systole always encrypts: all nodes need the same key, which only root may read ('corosync-keygen' makes one)";
+    Some(Finding::blocker(model::with_causes(&error), remedy))
+}
+
+fn agents(document: &Element) -> Vec<Finding> {
+    let foreign =
+        super::agents(document).into_iter().filter(|(agent, _)| !agent_files::is_built_in(agent));
+    let finding = |(agent, id): (pcs::agent::AgentName, &str)| match agent_files::program(&agent) {
+        Some(file) => goes_with_package(&file, &format!("the agent of {id}")),
+        None if agent_files::is_installed(&agent) || agent.is_remote() => None,
+        None => Some(Finding::warning(
+            format!("the agent {agent} of {id} is not installed"),
+            "install it if this node is to run the resource",
+        )),
+    };
+    foreign.filter_map(finding).collect()
+}
+
+fn alerts(document: &Element) -> Vec<Finding> {
+    let all = document.at(&["configuration", "alerts"]).into_iter().flat_map(Element::children);
+    all.filter_map(|alert| {
+        goes_with_package(
+            Path::new(alert.get("path")?),
+            &format!("the agent of the alert {}", alert.id()?),
+        )
+    })
+    .collect()
+}
+
+fn goes_with_package(file: &Path, what: &str) -> Option<Finding> {
+    let file = file.to_str()?;
+    let owners = output("dpkg-query", &["--search", file], None).or_else(|_| {
+        output("rpm", &["--query", "--file", "--queryformat", "%{NAME},", file], None)
+    });
+    let package = replaced_package(&owners.ok()?)?;
+    let text = format!("{file}, {what}, is removed with the package {package}");
+    Some(Finding::blocker(
+        text,
+        "copy it to a place or provider of your own on every node, and use the copy",
+    ))
+}
+
+/// Returns the replaced package among the owners of a file, which dpkg prints as `NAME, NAME:ARCH: PATH`.
+fn replaced_package(owners: &str) -> Option<&'static str> {
+    let names = || owners.split([',', ':', '\n']).map(str::trim);
+    REPLACED.into_iter().find(|package| names().any(|name| name == *package))
+}
+
+/// Returns the units that systemd stops together with Pacemaker or corosync.
+fn dependent_units() -> Vec<Finding> {
+    let show = [
+        "show",
+        "--value",
+        "--property=RequiredBy,RequisiteOf,BoundBy,ConsistsOf",
+        "pacemaker.service",
+        "corosync.service",
+    ];
+    let listed = output("systemctl", &show, None).unwrap_or_default();
+    let units: std::collections::BTreeSet<&str> =
+        listed.split_whitespace().filter(|unit| !OWN_UNITS.contains(unit)).collect();
+    let active = units
+        .into_iter()
+        .filter(|unit| output("systemctl", &["is-active", "--quiet", "--", unit], None).is_ok());
+    let remedy = "remove its Requires=, BindsTo= or PartOf= on pacemaker and corosync, then 'systemctl daemon-reload'";
+    active
+        .map(|unit| {
+            Finding::blocker(format!("systemd stops {unit} together with the cluster"), remedy)
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::replaced_package;
+
+    #[test]
+    fn only_the_whole_name_of_a_package_counts() {
+        assert_eq!(
+            replaced_package("pacemaker: /usr/lib/ocf/resource.d/pacemaker/o2cb\n"),
+            Some("pacemaker")
+        );
+        assert_eq!(replaced_package("other, sbd:amd64: /usr/sbin/x\n"), Some("sbd"));
+        assert_eq!(replaced_package("pacemaker-cli,"), Some("pacemaker-cli"));
+        assert_eq!(
+            replaced_package("pacemaker-resource-agents: /usr/lib/ocf/resource.d/pacemaker/ping\n"),
+            None
+        );
+    }
+}

@@ -1,0 +1,99 @@
+//! Checks that the cluster's port is open for TCP. corosync needs only UDP.
+
+use std::io::{self, IoSliceMut};
+use std::net::{SocketAddr, ToSocketAddrs as _};
+use std::os::fd::AsRawFd as _;
+use std::time::Duration;
+
+use corosync_conf::{Conf, NodeEntry};
+use nix::sys::socket::{self, MsgFlags, sockopt};
+use socket2::{Domain, Socket, Type};
+
+use super::finding::Finding;
+
+const TIMEOUT: Duration = Duration::from_secs(3);
+
+/// What a connection attempt shows while corosync runs, so that nothing listens on the TCP port.
+#[derive(Debug, PartialEq, Eq)]
+enum Port {
+    /// The host itself has refused the connection.
+    Open,
+    Taken,
+    Closed(String),
+}
+
+/// Returns the nodes whose port this node cannot use, on any link.
+pub(super) fn findings(conf: &Conf, me: &NodeEntry) -> Vec<Finding> {
+    let links = conf.nodes.values().flat_map(|node| {
+        node.addresses.iter().map(move |(link, host)| (node, host, conf.port(*link)))
+    });
+    let finding = |(node, host, port): (&NodeEntry, &String, u16)| match probe(host, port) {
+        Port::Taken if node.id == me.id => Some(Finding::blocker(
+            format!("another program listens on TCP port {port} of {host}"),
+            "end it, or change mcastport",
+        )),
+        Port::Open | Port::Taken => None,
+        Port::Closed(reason) => Some(Finding::blocker(
+            format!("cannot reach TCP port {port} of {} at {host} ({reason})", node.name),
+            format!(
+                "open TCP port {port} between all nodes; corosync needs only UDP, Systole needs both"
+            ),
+        )),
+    };
+    // All at once, because each closed port takes the whole timeout.
+    std::thread::scope(|scope| {
+        let probes: Vec<_> = links.map(|link| scope.spawn(move || finding(link))).collect();
+        probes.into_iter().filter_map(|probe| probe.join().ok().flatten()).collect()
+    })
+}
+
+fn probe(host: &str, port: u16) -> Port {
+    let addresses = match (host, port).to_socket_addrs() {
+        Ok(addresses) => addresses,
+        Err(error) => return Port::Closed(error.to_string()),
+    };
+    let mut result = Port::Closed("the name has no address".to_owned());
+    for address in addresses {
+        result =
+            connect(address).unwrap_or_else(|error| Port::Closed(client::hosts::reason(&error)));
+        if !matches!(result, Port::Closed(_)) {
+            break;
+        }
+    }
+    result
+}
+
+fn connect(address: SocketAddr) -> io::Result<Port> {
+    let stream = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
+    // A firewall's "reject" gives the same error as a port without a listener, but leaves its ICMP message.
+    if address.is_ipv4() {
+        socket::setsockopt(&stream, sockopt::Ipv4RecvErr, &true)?;
+    } else {
+        socket::setsockopt(&stream, sockopt::Ipv6RecvErr, &true)?;
+    }
+    let Err(error) = stream.connect_timeout(&address.into(), TIMEOUT) else {
+        return Ok(Port::Taken);
+    };
+    let (mut buffer, flags) = ([0; 64], MsgFlags::MSG_ERRQUEUE | MsgFlags::MSG_DONTWAIT);
+    if socket::recvmsg::<()>(stream.as_raw_fd(), &mut [IoSliceMut::new(&mut buffer)], None, flags)
+        .is_ok()
+    {
+        return Ok(Port::Closed("a firewall or router rejects the connection".to_owned()));
+    }
+    if error.kind() == io::ErrorKind::ConnectionRefused { Ok(Port::Open) } else { Err(error) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_port_without_a_listener_is_open() {
+        let bound = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+        bound.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
+        let port = bound.local_addr().unwrap().as_socket().unwrap().port();
+        assert_eq!(probe("127.0.0.1", port), Port::Open);
+        bound.listen(1).unwrap();
+        assert_eq!(probe("127.0.0.1", port), Port::Taken);
+    }
+}

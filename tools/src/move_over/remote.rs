@@ -1,0 +1,44 @@
+//! Runs the checks of a host on another node, through ssh.
+
+use std::fs::File;
+use std::process::Command;
+
+use corosync_conf::NodeEntry;
+
+use super::finding::{Finding, Report};
+
+/// Takes this program from the input, runs its check, and removes it.
+const SCRIPT: &str = "sh -c 'file=$(mktemp -p /var/tmp) && cat >$file && chmod 700 $file && $file move-over check --local --json; rm -f $file'";
+
+/// Returns the findings of a node, or a warning that it was not checked.
+pub(super) fn findings(node: &NodeEntry) -> Vec<Finding> {
+    let name = node.name.as_str();
+    super::progress(&format!("Checking {name} ..."));
+    ask(name).unwrap_or_else(|reason| {
+        let text = format!(
+            "its agents, units, key and its way to the other nodes were not checked ({reason})"
+        );
+        vec![Finding::warning(text, "run 'systole move-over check --local' there").on(name)]
+    })
+}
+
+fn ask(name: &str) -> Result<Vec<Finding>, String> {
+    let options = ["BatchMode=yes", "ConnectTimeout=10", "ServerAliveInterval=10"]
+        .map(|option| format!("-o{option}"));
+    let output = File::open("/proc/self/exe")
+        .and_then(|program| {
+            Command::new("ssh")
+                .args(options)
+                .args(["-l", "root", "--", name, SCRIPT])
+                .stdin(program)
+                .output()
+        })
+        .map_err(|error| format!("ssh: {}", client::hosts::reason(&error)))?;
+    // A login script may print before the report.
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let report = printed.lines().rev().find_map(|line| serde_json::from_str::<Report>(line).ok());
+    report.map(|report| report.findings).ok_or_else(|| {
+        let errors = String::from_utf8_lossy(&output.stderr);
+        errors.lines().last().unwrap_or("ssh gave no report").trim().to_owned()
+    })
+}
