@@ -1,0 +1,92 @@
+# `packaging/rpm` sets the version, and makes the source archive of a commit.
+%global debug_package %{nil}
+%global _build_id_links none
+%global units /usr/lib/systemd/system
+
+Name:           systole
+Version:        0.1.0
+Release:        1%{?dist}
+Summary:        Cluster manager that runs services on exactly one of your machines
+License:        MIT OR Apache-2.0
+Group:          System/Management
+Source0:        systole-%{version}.tar.gz
+BuildRequires:  cargo >= 1.90
+BuildRequires:  gcc
+Requires(posttrans): /usr/sbin/useradd
+Recommends:     resource-agents
+Recommends:     iproute
+Recommends:     dbus
+Recommends:     (fence-agents-all or fence-agents)
+# Agents and tools ask for these. There is no Obsoletes: an update of the system must not exchange a running cluster.
+Provides:       corosync = 3.1.9
+Provides:       pacemaker = 3.0.1
+Provides:       pacemaker-cli = 3.0.1
+Provides:       pcs = 0.12.0
+Provides:       sbd = 1.5.2
+Conflicts:      corosync
+Conflicts:      pacemaker
+Conflicts:      pacemaker-cli
+Conflicts:      pacemaker-remote
+Conflicts:      pcs
+Conflicts:      sbd
+
+%description
+Systole does the work of Pacemaker, corosync and pcs in one program. It takes
+their configuration files, commands and resource agents as they are.
+
+%prep
+%setup -q
+
+%build
+%if %{undefined program}
+# Fedora's default flags would replace the profile that is tested.
+unset RUSTFLAGS
+SYSTOLE_VERSION=%{version} cargo build --release --locked --target-dir target --bin systole
+%endif
+
+%install
+ZSH_COMPLETIONS=zsh/site-functions packaging/tree %{?program}%{!?program:target/release/systole} %{buildroot} .%{units} etc/sysconfig
+mkdir -p %{buildroot}/etc/pam.d
+%if 0%{?rhel}%{?fedora}
+printf 'auth include system-auth\naccount include system-auth\n' >%{buildroot}/etc/pam.d/pcsd
+%else
+printf 'auth include common-auth\naccount include common-account\n' >%{buildroot}/etc/pam.d/pcsd
+%endif
+
+%post
+# The rest waits for the end of the transaction: the removal of Pacemaker's packages disables units of our names.
+[ "$1" = 1 ] || touch /run/systole-upgrade
+
+%posttrans
+# The removal of the package sbd renames its settings.
+[ -e /etc/sysconfig/sbd ] || [ ! -e /etc/sysconfig/sbd.rpmsave ] || cp -p /etc/sysconfig/sbd.rpmsave /etc/sysconfig/sbd
+kind=install
+[ ! -e /run/systole-upgrade ] || kind=upgrade
+rm -f /run/systole-upgrade
+/usr/lib/systole/after-install $kind
+
+%preun
+# Before removal this node leaves the cluster in order. An upgrade leaves everything running.
+if [ "$1" = 0 ]; then
+    [ ! -d /run/systemd/system ] || systemctl stop pacemaker.service pcsd.service
+    systemctl disable --no-reload --quiet pacemaker.service pcsd.service sbd.service || :
+fi
+
+%postun
+[ "$1" != 0 ] || rm -rf /var/cache/systole
+[ ! -d /run/systemd/system ] || systemctl daemon-reload || :
+
+%files
+%license LICENSE-MIT LICENSE-APACHE
+%doc /usr/share/doc/systole
+%config(noreplace) /etc/pam.d/pcsd
+%config(noreplace) /etc/sysconfig/pacemaker
+%config(noreplace) /etc/sysconfig/pcsd
+/usr/sbin/*
+/usr/lib/pacemaker
+/usr/lib/systole
+%{units}/*.service
+/usr/share/man/man?/*
+/usr/share/bash-completion/completions/*
+/usr/share/zsh/site-functions/*
+/usr/share/fish/vendor_completions.d/*
