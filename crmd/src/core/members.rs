@@ -193,6 +193,10 @@ impl Controller {
             .filter(|member| !self.members.knows(member))
             .cloned()
             .collect();
+        if came.iter().any(|member| !old.members.contains_key(&member.id)) {
+            // A plan that is being made takes such a node for lost, and would fence it although it is back.
+            self.planning.discard_answer();
+        }
         for member in came {
             self.invite(now, &member, out);
         }

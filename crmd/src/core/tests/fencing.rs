@@ -121,6 +121,20 @@ fn a_node_that_is_back_in_another_boot_when_the_plan_comes_is_not_fenced() {
     assert_eq!(world.sent(), ["start web on ser1"]);
 }
 
+#[test]
+fn a_node_that_is_back_in_the_same_boot_when_the_plan_comes_is_not_fenced() {
+    let mut world = World::formed();
+    world.scheduler = false;
+    world.see(&[1, 3], true);
+    world.graphs.push_back(graph(&cluster_event(1, "stonith", 2)));
+    let outdated = world.answer();
+    world.histories.remove(&NodeId(2));
+    world.see(&[1, 2, 3], true);
+    world.pass(5_000);
+    world.tell(outdated);
+    assert_eq!(fence_requests(&world), []);
+}
+
 /// A world in which the fencing of node 2 is under way.
 fn fencing() -> World {
     let mut world = World::formed();

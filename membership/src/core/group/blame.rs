@@ -155,7 +155,8 @@ impl Group {
             Some(overdue_ms).filter(|_| count > 0)
         } else {
             // One broken link costs one member. A second one was lost in a race between two proposals, and is back soon.
-            Some(self.conf.token_ms).filter(|_| count > 1)
+            // That takes one more token if the other proposal's DC has fenced a member of this view meanwhile.
+            Some(2 * self.conf.token_ms).filter(|_| count > 1)
         };
         if let Some(ms) = listen_ms.filter(|_| Safeguard::PausedNodeListens.is_enabled()) {
             out.push(Effect::Listen { ms });
