@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 
+use memchr::{memchr, memchr2, memchr3};
 use quick_xml::errors::{Error, SyntaxError};
 use quick_xml::events::attributes::{AttrError, Attributes as RawAttributes};
 use quick_xml::events::{BytesStart, Event};
@@ -40,7 +41,8 @@ const ATTRIBUTES_MAX: usize = 1000;
 pub fn parse(text: &str) -> Result<Element, ParseError> {
     let mut builder = Builder {
         text,
-        line_at: (0, 1),
+        line: 1,
+        line_end: line_end(text, 0),
         open: Vec::new(),
         content: Vec::new(),
         root: None,
@@ -86,8 +88,9 @@ fn place(text: &str, at: usize, reason: String) -> ParseError {
 /// Builds the tree from the reader's events.
 struct Builder<'a> {
     text: &'a str,
-    /// A byte offset and its line, so that lines are counted once.
-    line_at: (usize, u32),
+    /// The line of the last start tag, and the byte at which that line ends.
+    line: u32,
+    line_end: usize,
     /// The elements whose end was not read yet, the outermost first.
     open: Vec<Open<'a>>,
     /// What they hold, so far: one list for all, so that each gets its own without room to spare.
@@ -349,12 +352,17 @@ impl<'a> Builder<'a> {
 
     /// Returns the line of a byte; each is at or behind the one asked for before.
     fn line(&mut self, at: usize) -> u32 {
-        let (from, line) = self.line_at;
-        let passed = newlines(&self.text.as_bytes()[from..at]);
-        let line = line.saturating_add(u32::try_from(passed).unwrap_or(u32::MAX));
-        self.line_at = (at, line);
-        line
+        while self.line_end < at {
+            self.line = self.line.saturating_add(1);
+            self.line_end = line_end(self.text, self.line_end + 1);
+        }
+        self.line
     }
+}
+
+/// Returns the byte of the first line end from `from` on, or the end of the text.
+fn line_end(text: &str, from: usize) -> usize {
+    memchr(b'\n', &text.as_bytes()[from..]).map_or(text.len(), |length| from + length)
 }
 
 /// Returns where a slice of `whole` begins.
@@ -375,8 +383,8 @@ fn name_at(text: &str) -> &str {
 
 /// Returns `true` if all values in a tag can be taken as they stand.
 fn is_plain(tag: &str) -> bool {
-    // No early exit, so that the compiler uses vector instructions.
-    !tag.bytes().fold(false, |found, byte| found | (byte < b' ') | (byte == b'&') | (byte == b'<'))
+    memchr3(b'&', b'<', b'\n', tag.as_bytes()).is_none()
+        && memchr2(b'\t', b'\r', tag.as_bytes()).is_none()
 }
 
 /// Resolves the references in a value, and turns its white space into spaces (XML 1.0, 3.3.3).
@@ -418,16 +426,6 @@ fn bad_attribute(error: &AttrError, tag: &str, after: usize) -> Wrong {
         _ => (from, format!("neither an attribute nor the end of <{}", name_at(tag))),
     };
     Wrong { at, reason }
-}
-
-/// Counts line ends, in strides that fit a register and whose sum fits a byte.
-fn newlines(bytes: &[u8]) -> usize {
-    // (that none overflows need not be looked at with every byte)
-    let one_more = |sum: u8, byte: &u8| sum.wrapping_add(u8::from(*byte == b'\n'));
-    let count = |bytes: &[u8]| bytes.iter().fold(0, one_more);
-    let (strides, rest) = bytes.as_chunks::<32>();
-    strides.iter().map(|stride| usize::from(count(stride))).sum::<usize>()
-        + usize::from(count(rest))
 }
 
 /// Resolves the five entities of XML and character references.
@@ -520,6 +518,13 @@ mod tests {
     }
 
     #[test]
+    fn each_kind_of_white_space_in_a_value_is_a_space() {
+        for space in ["\t", "\n", "\r", "\r\n"] {
+            assert_eq!(parse(&format!("<a b='1{space}2'/>")).unwrap().get("b"), Some("1 2"));
+        }
+    }
+
+    #[test]
     fn lines_are_kept() {
         let tree = parse("<a>\n\n<b/>\n<c x='\n'/><d/></a>").unwrap();
         assert_eq!(tree.children().map(crate::Element::line).collect::<Vec<_>>(), [3, 4, 5]);
@@ -535,13 +540,5 @@ mod tests {
         let value: String = ('\0'..='\u{a0}').chain(['\u{fffe}', '\u{ffff}']).collect();
         let written = crate::Element::new("a").with("b", &value).to_xml();
         assert_eq!(parse(&written).unwrap().get("b"), Some(value.as_str()));
-    }
-
-    #[test]
-    fn line_ends_are_counted_in_long_texts_as_well() {
-        for length in [0, 1, 31, 32, 33, 1000] {
-            assert_eq!(super::newlines("\n".repeat(length).as_bytes()), length);
-            assert_eq!(super::newlines("\nx".repeat(length).as_bytes()), length);
-        }
     }
 }
