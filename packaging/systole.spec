@@ -1,6 +1,8 @@
 # `packaging/rpm` sets the version, and makes the source archive of a commit.
 %global debug_package %{nil}
 %global _build_id_links none
+# packaging/tree has compressed the manual pages.
+%global __brp_compress %{nil}
 %global units /usr/lib/systemd/system
 
 Name:           systole
@@ -53,6 +55,11 @@ printf 'auth include system-auth\naccount include system-auth\n' >%{buildroot}/e
 printf 'auth include common-auth\naccount include common-account\n' >%{buildroot}/etc/pam.d/pcsd
 %endif
 
+%pre
+for link in /etc/systemd/system/*/sbd.service; do
+    [ ! -L "$link" ] || touch /run/systole-sbd-enabled
+done
+
 %post
 # The rest waits for the end of the transaction: the removal of Pacemaker's packages disables units of our names.
 [ "$1" = 1 ] || touch /run/systole-upgrade
@@ -60,9 +67,10 @@ printf 'auth include common-auth\naccount include common-account\n' >%{buildroot
 %posttrans
 # The removal of the package sbd renames its settings.
 [ -e /etc/sysconfig/sbd ] || [ ! -e /etc/sysconfig/sbd.rpmsave ] || cp -p /etc/sysconfig/sbd.rpmsave /etc/sysconfig/sbd
+[ ! -e /run/systole-sbd-enabled ] || systemctl enable --no-reload --quiet sbd.service || :
 kind=install
 [ ! -e /run/systole-upgrade ] || kind=upgrade
-rm -f /run/systole-upgrade
+rm -f /run/systole-upgrade /run/systole-sbd-enabled
 /usr/lib/systole/after-install $kind
 
 %preun
