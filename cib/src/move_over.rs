@@ -59,7 +59,12 @@ impl Mark {
     pub fn of_pacemaker(document: &Element) -> Option<Self> {
         Self::of(document).filter(|mark| match mark.phase {
             Phase::Prepared | Phase::Left => true,
-            Phase::Arrived | Phase::Leaving => !is_in_maintenance(document),
+            Phase::Arrived => !is_in_maintenance(document),
+            // Pacemaker's DC writes its version with a build after a dash, and ours has none.
+            Phase::Leaving => {
+                !is_in_maintenance(document)
+                    || property(document, "dc-version").is_some_and(|version| version.contains('-'))
+            }
         })
     }
 }
@@ -147,9 +152,35 @@ pub fn without_maintenance(document: &Element) -> Element {
     document
 }
 
-/// Returns `true` if a change ends the maintenance mode in which the cluster came from Pacemaker.
-pub fn ends_arrival(before: &Element, after: &Element) -> bool {
-    Mark::of(before).is_some_and(|mark| mark.phase == Phase::Arrived) && !is_in_maintenance(after)
+/// What a change does to a move that is under way.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Effect {
+    /// There is no move, or it goes on.
+    None,
+    /// It drops the mark and stays in maintenance mode, as a configuration from before the move does.
+    DropsMark,
+    /// It ends maintenance mode.
+    Ends,
+    /// It ends maintenance mode and changes more.
+    EndsAndChanges,
+}
+
+impl Effect {
+    /// Compares a stored document with its successor.
+    pub fn of(before: &Element, after: &Element) -> Self {
+        let rest = |document: &Element| {
+            let mut document = document.clone();
+            remove_properties(&mut document, &[MAINTENANCE, MARK, SAVED]);
+            document.child("configuration").map(Element::to_xml_compact)
+        };
+        match (Mark::of(before), is_in_maintenance(after)) {
+            (None, _) => Self::None,
+            (Some(_), true) if Mark::of(after).is_some() => Self::None,
+            (Some(_), true) => Self::DropsMark,
+            (Some(_), false) if rest(before) == rest(after) => Self::Ends,
+            (Some(_), false) => Self::EndsAndChanges,
+        }
+    }
 }
 
 /// Marks a document that Systole takes over. One in maintenance mode has running resources, with or without a mark.
@@ -251,9 +282,24 @@ mod tests {
     #[test]
     fn an_unprepared_move_is_guarded_too() {
         let mut arrived = document(&[(MAINTENANCE, "true")]);
-        assert!(!ends_arrival(&arrived, &without_maintenance(&arrived)));
+        let unmarked = arrived.clone();
+        assert_eq!(Effect::of(&arrived, &without_maintenance(&arrived)), Effect::None);
         arrive(&mut arrived);
-        assert!(ends_arrival(&arrived, &without_maintenance(&arrived)));
-        assert!(!ends_arrival(&arrived, &arrived));
+        assert_eq!(Effect::of(&arrived, &arrived), Effect::None);
+        assert_eq!(Effect::of(&arrived, &unmarked), Effect::DropsMark);
+        assert_eq!(Effect::of(&arrived, &document(&[(MAINTENANCE, "false")])), Effect::Ends);
+        assert_eq!(
+            Effect::of(&arrived, &document(&[("symmetric-cluster", "false")])),
+            Effect::EndsAndChanges
+        );
+    }
+
+    #[test]
+    fn an_abandoned_move_back_is_pacemakers_once_its_dc_has_written() {
+        let leaving = |version| {
+            document(&[(MAINTENANCE, "true"), (MARK, "leaving 7"), ("dc-version", version)])
+        };
+        assert!(Mark::of_pacemaker(&leaving(env!("CARGO_PKG_VERSION"))).is_none());
+        assert!(Mark::of_pacemaker(&leaving("2.1.5-a3f44794f94")).is_some());
     }
 }

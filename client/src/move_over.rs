@@ -56,7 +56,7 @@ pub fn objections(document: &Element) -> Vec<Objection> {
     let absent = state(document).nodes.into_iter().filter(|node| !node.online || node.pending);
     let harmful = first_plan(document)
         .into_iter()
-        .filter(|action| !["Start", "Promote"].contains(&&*action.verb));
+        .filter(|action| !action.blocked && !["Start", "Promote"].contains(&&*action.verb));
     absent.map(|node| Objection::Absent(node.name)).chain(harmful.map(Objection::Action)).collect()
 }
 

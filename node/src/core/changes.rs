@@ -3,7 +3,7 @@
 use cib::Element;
 use cib::acl::Permissions;
 use cib::edit::{Request, Target};
-use cib::move_over;
+use cib::move_over::{self, Effect};
 use cib::versions::Version;
 use model::ExitCode;
 
@@ -30,12 +30,26 @@ pub(super) fn make(head: &Element, change: &Change) -> Result<Element, Outcome> 
     let mut document = Permissions::of(head, &change.caller.user, &change.caller.groups)
         .apply(head, &request)
         .map_err(|error| Outcome::refused(error.code, error.message))?;
-    if move_over::ends_arrival(head, &document) && !change.ends_move {
-        let text = "the plan must be checked before the move from Pacemaker ends: use 'pcs property set maintenance-mode=false'";
-        return Err(Outcome::refused(ExitCode::Unsafe, text));
-    }
-    move_over::normalize(&mut document);
+    guard_move(head, &mut document, change)?;
     Ok(document)
+}
+
+/// Keeps a cluster that moves from or to Pacemaker in maintenance mode until a tool has checked the plan.
+///
+/// The tool answers [`ExitCode::Unsafe`] with that check. It looks at the stored configuration, and must see all of it.
+fn guard_move(head: &Element, document: &mut Element, change: &Change) -> Result<(), Outcome> {
+    let code = match Effect::of(head, document) {
+        Effect::None => return Ok(()),
+        Effect::DropsMark => {
+            move_over::arrive(document);
+            return Ok(());
+        }
+        Effect::Ends | Effect::EndsAndChanges if change.ends_move => return Ok(()),
+        Effect::Ends if cib::acl::is_exempt(&change.caller.user) => ExitCode::Unsafe,
+        Effect::Ends | Effect::EndsAndChanges => ExitCode::Error,
+    };
+    let text = "the cluster is moving between Pacemaker and Systole, so its plan must be checked first: as root, and without another change, run 'pcs property set maintenance-mode=false'";
+    Err(Outcome::refused(code, text))
 }
 
 fn request(change: &Change) -> Result<Request, Outcome> {
@@ -119,6 +133,35 @@ mod tests {
         assert_eq!(made("ann", &[]), Ok(()));
         assert_eq!(made("bob", &["ops"]), Ok(()));
         assert_eq!(made("bob", &["haclient"]), Err(ExitCode::InsufficientPriv));
+    }
+
+    #[test]
+    fn a_move_ends_only_with_a_checked_plan() {
+        let properties = |pairs: &str| {
+            format!(
+                "<crm_config><cluster_property_set id='o'>{pairs}</cluster_property_set></crm_config>"
+            )
+        };
+        let maintenance = "<nvpair id='m' name='maintenance-mode' value='true'/>";
+        let replace = |head: &Element, pairs: &str, user: &str, ends_move| {
+            let mut change = Change {
+                action: "replace".into(),
+                section: "crm_config".into(),
+                xml: properties(pairs),
+                ends_move,
+                ..Change::default()
+            };
+            change.caller.user = user.to_owned();
+            make(head, &change).map_err(|refused| refused.code)
+        };
+        let mut head = replace(&empty_document(), maintenance, "root", false).unwrap();
+        move_over::arrive(&mut head);
+        let pushed = replace(&head, maintenance, "root", false).unwrap();
+        assert_eq!(replace(&pushed, "", "root", false).unwrap_err(), ExitCode::Unsafe);
+        assert_eq!(replace(&head, "", "ann", false).unwrap_err(), ExitCode::Error);
+        let more = "<nvpair id='s' name='stop-all-resources' value='true'/>";
+        assert_eq!(replace(&head, more, "root", false).unwrap_err(), ExitCode::Error);
+        assert!(replace(&head, more, "root", true).is_ok());
     }
 
     #[test]

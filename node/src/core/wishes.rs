@@ -76,7 +76,6 @@ pub(super) fn restore(document: &mut Element, seed: &Element) {
     if let Some(schema) = seed.get("validate-with") {
         document.set("validate-with", schema);
     }
-    cib::move_over::normalize(document);
 }
 
 /// Gives a document the configuration and the version of one from before there was a log. What the

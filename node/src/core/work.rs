@@ -207,11 +207,12 @@ impl Task {
 /// Makes a document that was made from the head the next one; none when nothing changes.
 fn propose(
     store: &mut Store,
-    document: Element,
+    mut document: Element,
     author: &str,
     client: &str,
     time: WallTime,
 ) -> Result<Option<Proposal>, Outcome> {
+    cib::move_over::normalize(&mut document);
     let change = store
         .propose(document, author, client, time)
         .map_err(|error| Outcome::refused(ExitCode::DataErr, error.to_string()))?;

@@ -15,12 +15,12 @@ use super::disk::DECISIONS;
 /// Has the mark of the last `cib.xml` for which the log was set aside.
 const HANDLED: &str = "moved-over";
 
-/// Reads `cib.xml` if Pacemaker has written it during or after a move.
-pub(super) fn pacemakers_file(cib_dir: &Path) -> Option<(Element, Mark)> {
+/// Reads `cib.xml` if it has the mark of a move.
+pub(super) fn marked_file(cib_dir: &Path) -> Option<(Element, Mark)> {
     let text = cib::decode(fs::read(cib_dir.join("cib.xml")).ok()?).ok()?;
     // Nearly every start ends here, without parsing a large file.
     let document = text.contains(move_over::MARK).then(|| cib::parse(&text).ok())??;
-    Mark::of_pacemaker(&document).map(|mark| (document, mark))
+    Mark::of(&document).map(|mark| (document, mark))
 }
 
 /// Moves away the log of an earlier time with Systole, which would hide what was changed under Pacemaker.
@@ -46,7 +46,7 @@ pub(super) fn set_log_aside(cib_dir: &Path, mark: Mark, now_secs: i64) -> io::Re
 /// Why saved attributes are not used.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the attributes that were saved for the move from Pacemaker are not used, because this host has booted since"
+    "the attributes that were saved for the move are not used, because this host has booted since"
 )]
 pub(super) struct Rebooted;
 
@@ -56,7 +56,9 @@ pub(super) fn attributes(
     (node, boot): (NodeId, BootId),
     booted_secs: Option<i64>,
 ) -> Result<Vec<AttributeChange>, Rebooted> {
-    if mark.phase != Phase::Prepared || !move_over::is_in_maintenance(document) {
+    if !matches!(mark.phase, Phase::Prepared | Phase::Leaving)
+        || !move_over::is_in_maintenance(document)
+    {
         return Ok(Vec::new());
     }
     if booted_secs.is_none_or(|booted| booted > mark.time) {
@@ -108,7 +110,7 @@ mod tests {
         let mut document = Element::new("cib");
         document.child_or_insert("configuration").child_or_insert("crm_config").push(set);
         fs::write(directory.join("cib.xml"), document.to_xml()).unwrap();
-        pacemakers_file(directory).unwrap()
+        marked_file(directory).unwrap()
     }
 
     #[test]

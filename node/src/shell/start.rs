@@ -186,8 +186,10 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let incarnation = next_incarnation(&paths.cib_dir().join("incarnation"))?;
     let salt = random_u64()?;
     close_to_others(paths);
-    let pacemakers_file = move_over::pacemakers_file(&paths.cib_dir());
-    if let Some((_, mark)) = pacemakers_file {
+    let marked_file = move_over::marked_file(&paths.cib_dir());
+    let pacemakers_mark =
+        marked_file.as_ref().and_then(|(document, _)| cib::move_over::Mark::of_pacemaker(document));
+    if let Some(mark) = pacemakers_mark {
         move_over::set_log_aside(&paths.cib_dir(), mark, wall_time().secs()).map_err(|e| {
             fatal(format!("cannot move the former log in {} away: {e}", paths.cib_dir().display()))
         })?;
@@ -242,15 +244,16 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     }
     // before anything of the log is written there
     let mut found = found::look(&paths.cib_dir(), is_written || birth.configuration.is_some());
-    let attributes = match pacemakers_file {
-        Some(file) => {
-            let saved = move_over::attributes(&file, (me.id, boot), move_over::booted_secs());
+    // A new cluster starts without the attributes of a former one.
+    let kept = fs::read_to_string(&attributes_file).ok();
+    let attributes = kept
+        .filter(|text| !text.is_empty() && !birth.is_marked && pacemakers_mark.is_none())
+        .or_else(|| {
+            let saved =
+                move_over::attributes(&marked_file?, (me.id, boot), move_over::booted_secs());
             found.remarks.extend(saved.as_ref().err().map(ToString::to_string));
-            serde_json::to_string(&saved.unwrap_or_default()).ok()
-        }
-        // a new cluster starts without the attributes of a former one
-        None => fs::read_to_string(&attributes_file).ok().filter(|_| !birth.is_marked),
-    };
+            serde_json::to_string(&saved.ok()?).ok()
+        });
     let (began, token_ms) = (Instant::now(), heartbeats.token_ms());
     let mut nodelist = nodelist(&conf);
     nodelist.unnamed.entry(me.id).and_modify(|own| *own = Some(host_name));

@@ -103,7 +103,18 @@ fn restore_attributes() -> Result<(), Error> {
             lost_attributes(&move_over::saved(&document), &cluster::nodes(&document))
         })
     };
-    let attributes = lost()?;
+    let document = cluster::query()?;
+    let (saved, present) = (move_over::saved(&document), cluster::nodes(&document));
+    for now in present
+        .iter()
+        .filter(|now| saved.iter().any(|before| before.id == now.id && has_rebooted(before, now)))
+    {
+        progress(&format!(
+            "Warning: {} no longer runs its resources, so its attributes are not restored",
+            now.name
+        ));
+    }
+    let attributes = lost_attributes(&saved, &present);
     for [node, name, value] in &attributes {
         let arguments =
             [format!("--node={node}"), format!("--name={name}"), format!("--update={value}")];
@@ -114,14 +125,17 @@ fn restore_attributes() -> Result<(), Error> {
     Ok(())
 }
 
-/// Returns the node, name and value of each saved attribute that no probe has set again.
-///
 /// A node that no longer runs its resources has rebooted. Its promotion scores would favour outdated data.
+fn has_rebooted(before: &SavedNode, now: &SavedNode) -> bool {
+    !before.running.is_empty() && !before.running.iter().any(|id| now.running.contains(id))
+}
+
+/// Returns the node, name and value of each saved attribute that no probe has set again.
 fn lost_attributes(saved: &[SavedNode], present: &[SavedNode]) -> Vec<[String; 3]> {
     let mut lost = Vec::new();
     for before in saved {
         let Some(now) = present.iter().find(|now| now.id == before.id) else { continue };
-        if !before.running.is_empty() && !before.running.iter().any(|id| now.running.contains(id)) {
+        if has_rebooted(before, now) {
             continue;
         }
         let missing = before

@@ -136,10 +136,15 @@ pub(super) fn nodes(document: &Element) -> Vec<SavedNode> {
     let state = client::move_over::state(document);
     let states =
         document.child("status").into_iter().flat_map(|status| status.children_named("node_state"));
+    let devices =
+        cib::resources::primitives(document).filter(|one| one.get("class") == Some("stonith"));
+    let devices: Vec<Option<&str>> = devices.map(Element::id).collect();
     let mut nodes: Vec<SavedNode> = states.map(SavedNode::of_state).collect();
     for node in &mut nodes {
         let running =
             state.nodes.iter().filter(|known| known.id == node.id).flat_map(|known| &known.running);
+        // A fence device is not found running after a stop of the daemons.
+        let running = running.filter(|id| !devices.contains(&id.split(':').next()));
         // The instances of a clone get their numbers anew.
         node.running = running.filter_map(|id| id.split(':').next()).map(str::to_owned).collect();
     }
