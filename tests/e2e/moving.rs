@@ -119,7 +119,6 @@ fn there_and_back(world: &mut World) -> Told {
     world.says(0, "systole move-back prepare", &["The cluster is ready"])?;
     world.does(0, "pcs cluster stop --all")?;
     start_pacemaker(world)?;
-    world.until(0, &format!("{THEIRS} cibadmin -Q"), "Pacemaker", |said| said.code == 0)?;
     world.says(0, &unpacked("move-back finish"), &["Pacemaker manages the cluster again"])?;
     world
         .does(0, &format!("{THEIRS} crm_attribute -n batch-limit -v 17 && crm_resource --wait"))?;

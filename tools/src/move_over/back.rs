@@ -61,10 +61,12 @@ pub(super) fn finish(force: bool) -> Result<(), Error> {
     if cluster::is_systole() {
         return Err(Error::PacemakerIsDown);
     }
+    progress("Waiting until Pacemaker has found all nodes and resources ...");
+    // systemd reports Pacemaker as started before it answers. If it never does, the next query has the reason.
+    let _answers = cluster::wait_for("the start of Pacemaker", || Ok(cluster::query().is_ok()));
     let mark = Mark::of(&cluster::query()?)
         .filter(|mark| mark.phase == Phase::Leaving)
         .ok_or(Error::NotPrepared)?;
-    progress("Waiting until Pacemaker has found all nodes and resources ...");
     let is_complete = || {
         Ok(client::move_over::state(&cluster::query()?)
             .nodes
