@@ -9,6 +9,9 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_lost_node_of_a_pair_is_fenced_before_its_resource_moves_and_comes_back", || {
         World::tell_fenced(2, lost_node)
     }),
+    ("the_survivor_of_a_pair_keeps_its_resources_when_its_daemon_dies_during_the_fencing", || {
+        World::tell_fenced(2, survivor_restarts)
+    }),
     ("a_lost_node_of_three_is_fenced_before_its_resource_moves_and_comes_back", || {
         World::tell_fenced(3, lost_node)
     }),
@@ -444,5 +447,31 @@ fn other_disks(world: &mut World) -> Told {
     // a usual change has the cluster unfence the nodes, and start anew what is on the disks
     world.does(0, "pcs stonith update disks devices=/dev/b,/dev/c")?;
     world.wait("the resource to be started again", || Ok(starts(world)? > before))?;
+    world.never_twice()
+}
+
+fn survivor_restarts(world: &mut World) -> Told {
+    for (resource, home) in [("stays", 0), ("moves", 1)] {
+        world.does(0, &format!("pcs resource create {resource} ocf:test:journal --disabled"))?;
+        world.does(
+            0,
+            &format!("pcs constraint location {resource} prefers {}=50", world.name(home)),
+        )?;
+        world.does(0, &format!("pcs resource enable {resource}"))?;
+        world.started_on(0, resource, home)?;
+    }
+    world.power.break_down(true)?;
+    world.crash(1)?;
+    world.until_says(0, "pcs status", &["UNCLEAN"])?;
+    world.host(0).kill(&World::role("node"))?;
+    world.power.break_down(false)?;
+    // The new daemon has not met the other node's log, so it leaves the take-over to an operator.
+    world.until_says(0, "pcs status", &["pcs quorum unblock"])?;
+    world.does(0, "pcs quorum unblock --force")?;
+    world.started_on(0, "moves", 0)?;
+    let story = world.journal.of("stays")?;
+    want(world.journal.count("stays", "stop begin")? == 0, || {
+        format!("it was stopped: {story:?}")
+    })?;
     world.never_twice()
 }

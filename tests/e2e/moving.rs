@@ -117,7 +117,8 @@ fn there_and_back(world: &mut World) -> Told {
     move_over(world)?;
 
     world.says(0, "systole move-back prepare", &["The cluster is ready"])?;
-    world.does(0, "pcs cluster stop --all")?;
+    let stopped = world.does(0, "pcs cluster stop --all")?.both();
+    want(!stopped.contains("stonith confirm"), || format!("the planned stop warns: {stopped}"))?;
     start_pacemaker(world)?;
     world.says(0, &unpacked("move-back finish"), &["Pacemaker manages the cluster again"])?;
     world

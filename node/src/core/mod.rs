@@ -48,3 +48,7 @@ pub use interface::{DocumentParts, Input, Output, Settings};
 pub use names::Nodelist;
 pub use node_core::NodeCore;
 pub(crate) use wishes::is_untouched;
+
+/// A node daemon of a pair that is back within this time keeps the quorum of its predecessor. After a longer time the
+/// other node may have gone on alone and changed things.
+pub const QUORUM_MEMORY_MS: u64 = 10_000;

@@ -19,6 +19,7 @@ mod liveness_checks;
 mod move_over;
 mod peers;
 mod permit;
+mod quorum_memory;
 mod reload;
 mod restricted;
 mod run;

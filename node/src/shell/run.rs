@@ -29,6 +29,7 @@ use super::heartbeats::{GroupInput, Heartbeats};
 use super::info;
 use super::liveness_checks::LivenessChecks;
 use super::peers::{PeerInput, Peers};
+use super::quorum_memory::QuorumMemory;
 use super::reload::{Asked, Reread, Rereads};
 use super::scheduler::{Answer, Scheduler};
 use super::showing::Showing;
@@ -95,6 +96,7 @@ pub(super) struct Daemon {
     /// Members to whom there is no connection, and since when, as time since the start.
     pub(super) unconnected: BTreeMap<NodeId, Duration>,
     pub(super) birth: Birth,
+    pub(super) quorum_memory: QuorumMemory,
     pub(super) rereads: Rereads,
     /// This node may go, and whether it does so in order.
     pub(super) leaving: Option<bool>,
@@ -237,6 +239,7 @@ impl Daemon {
             }
         };
         self.write(Paper::Attributes(String::new()));
+        self.quorum_memory.note(false);
         // the others must hear that they may go, too, before this one is gone
         self.peers.finish().await;
         self.heartbeats.leave().await;
@@ -284,6 +287,7 @@ impl Daemon {
             return;
         }
         self.troubles_seen = now;
+        self.remember_quorum();
         self.look_for_the_absent();
         // their beginnings are noted, also while nobody asks
         troubles::of_this_side(self);
@@ -295,6 +299,14 @@ impl Daemon {
             let request =
                 ToolRequest::Attributes { caller: Caller::default(), changes: vec![change] };
             self.step(Input::Tool { id: OWN_WISH, request });
+        }
+    }
+
+    fn remember_quorum(&self) {
+        let view = self.core.view();
+        // Before its first view this daemon knows no better than its predecessor.
+        if self.core.settings().nodelist.len() == 2 && !view.members.is_empty() {
+            self.quorum_memory.note(view.quorate);
         }
     }
 
@@ -350,6 +362,7 @@ impl Daemon {
                 self.say_view(&view);
                 self.write(Paper::View(view.number));
                 self.step(Input::View(view));
+                self.remember_quorum();
             }
             GroupInput::Restarted(node) => {
                 tracing::info!(target: exec::log::MEMBERSHIP, peer = %node, "the peer's node daemon has started again");

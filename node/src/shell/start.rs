@@ -47,6 +47,7 @@ use super::heartbeats::Heartbeats;
 use super::liveness_checks::LivenessChecks;
 use super::move_over;
 use super::peers::Peers;
+use super::quorum_memory::QuorumMemory;
 use super::reload::Rereads;
 use super::run::{Daemon, End, scheduler_task};
 use super::scheduler::Scheduler;
@@ -254,6 +255,10 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
             found.remarks.extend(saved.as_ref().err().map(ToString::to_string));
             serde_json::to_string(&saved.ok()?).ok()
         });
+    let quorum_memory = QuorumMemory::new(paths);
+    if is_written && conf.nodes.len() == 2 && quorum_memory.is_recent() {
+        heartbeats.wait_for_all_satisfied();
+    }
     let (began, token_ms) = (Instant::now(), heartbeats.token_ms());
     let mut nodelist = nodelist(&conf);
     nodelist.unnamed.entry(me.id).and_modify(|own| *own = Some(host_name));
@@ -353,6 +358,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         troubles_seen: Duration::ZERO,
         unconnected: BTreeMap::new(),
         birth,
+        quorum_memory,
         rereads: Rereads::new(paths.corosync_conf()),
         leaving: None,
         ticks: Ticks::default(),

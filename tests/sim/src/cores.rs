@@ -99,6 +99,10 @@ impl World {
         self.note(|| format!("n{node} node daemon {life} starts"));
         self.carry_out(node, life, false, first);
         self.inherit_fence_agents(node, life);
+        let is_recent = |(then, at)| then == boot && now - at <= node::core::QUORUM_MEMORY_MS;
+        if self.setting.nodes == 2 && self.host(node).had_quorum.is_some_and(is_recent) {
+            self.group_event(node, Event::WaitForAllSatisfied);
+        }
         self.group_event(node, Event::Tick { late_ms: 0 });
         self.after(BUSY_TICK_MS, Happening::DaemonTick { node, life });
         self.after(1, Happening::DialExecutor { node, life });
@@ -287,6 +291,12 @@ impl World {
             return;
         }
         let pause = if now < daemon.worked_at + BUSY_MS { BUSY_TICK_MS } else { IDLE_TICK_MS };
+        let view = daemon.core.view();
+        if !view.members.is_empty() {
+            let quorate = view.quorate;
+            let host = self.host(node);
+            host.had_quorum = quorate.then_some((host.boot, now));
+        }
         self.after(pause + late, Happening::DaemonTick { node, life });
         self.input(node, life, Input::Tick);
         if self.setting.fencing.has_sbd() {

@@ -57,6 +57,8 @@ pub(crate) struct Host {
     pub(crate) marked: bool,
     /// The copy of its transient attributes in `/run/systole`.
     pub(crate) kept_attributes: String,
+    /// The boot and the last time in which its node daemon had quorum.
+    pub(crate) had_quorum: Option<(model::BootId, u64)>,
     pub(crate) incarnation: u64,
     pub(crate) last_view: u64,
     pub(crate) core: Option<DaemonLife>,
@@ -219,6 +221,7 @@ impl Host {
             disk: Disk::default(),
             marked: true,
             kept_attributes: String::new(),
+            had_quorum: None,
             incarnation: 0,
             last_view: 0,
             core: None,

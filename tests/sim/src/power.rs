@@ -101,6 +101,7 @@ impl World {
         let Some(daemon) = self.daemon_of(node, life) else { return };
         daemon.left_in_order = Some(in_order);
         self.host(node).kept_attributes.clear();
+        self.host(node).had_quorum = None;
         // its last messages go out first
         self.after(20, Happening::LeaveGroup { node, life });
         self.after(LEAVE_MS, Happening::Left { node, life });
