@@ -58,6 +58,10 @@ fn status() -> Option<Status> {
         let _sent = sender.send(document);
     });
     let document = receiver.recv_timeout(STATUS_TIMEOUT).ok()??;
+    if cib::move_over::Mark::of(&document).is_some() {
+        // In a move between Pacemaker and Systole the resources are meant to be left running.
+        return None;
+    }
     let (now, options) = ::status::clock::scheduler();
     Some(pengine::status::read(&document, now, &options))
 }

@@ -1,10 +1,11 @@
-//! Checks of this host: its key, agents, units, and its way to the other nodes.
+//! Checks of this host: its key, agents, sbd, units, and its way to the other nodes.
 
 use std::path::Path;
 
 use cib::Element;
 use client::agent_files;
 use corosync_conf::{Conf, NodeEntry};
+use sbd::settings::Settings;
 
 use super::cluster::output;
 use super::finding::Finding;
@@ -36,6 +37,9 @@ pub(super) fn findings(document: &Element, conf: &Conf, me: &NodeEntry) -> Vec<F
     let mut all = Vec::from_iter(key(conf));
     all.extend(agents(document));
     all.extend(alerts(document));
+    all.extend(sbd(document, || {
+        Settings::of_host(&client::hosts::paths(), &sbd::Options::default())
+    }));
     all.extend(dependent_units());
     all.extend(super::port::findings(conf, me));
     all.into_iter().map(|finding| finding.on(me.name.as_str())).collect()
@@ -73,6 +77,36 @@ fn alerts(document: &Element) -> Vec<Finding> {
         )
     })
     .collect()
+}
+
+/// Pacemaker can take a lost node for off after `stonith-watchdog-timeout` although sbd has disks. Systole does not,
+/// because such a node keeps running while it can read them.
+fn sbd(document: &Element, settings: impl FnOnce() -> Result<Settings, String>) -> Option<Finding> {
+    let property = |name| pcs::property::value(document, name);
+    property("have-watchdog").filter(|value| model::is_true(value))?;
+    let settings = match settings() {
+        Ok(settings) => settings,
+        Err(reason) => {
+            return Some(Finding::blocker(
+                format!("Systole refuses the settings of sbd: {reason}"),
+                "correct them",
+            ));
+        }
+    };
+    let waits = property("stonith-watchdog-timeout")
+        .is_some_and(|value| !matches!(value.parse(), Ok(model::Interval(0))));
+    let text = "sbd has disks, so Systole does not take a lost node for off after stonith-watchdog-timeout";
+    let is_device = |one: &Element| {
+        one.get("class") == Some("stonith") && one.get("type") != Some(model::fence_agent::WATCHDOG)
+    };
+    (waits && !settings.disks.is_empty()).then(|| {
+        match cib::resources::primitives(document).any(is_device) {
+            true => {
+                Finding::warning(text, "only the fence devices count; make sure that they work")
+            }
+            false => Finding::blocker(text, "create a fence device with the agent fence_sbd"),
+        }
+    })
 }
 
 fn goes_with_package(file: &Path, what: &str) -> Option<Finding> {
@@ -119,7 +153,26 @@ fn dependent_units() -> Vec<Finding> {
 
 #[cfg(test)]
 mod tests {
-    use super::replaced_package;
+    use super::super::finding::Severity;
+    use super::*;
+
+    #[test]
+    fn a_cluster_that_relies_on_watchdogs_beside_disks_needs_a_device() {
+        let severity = |settings: &str, timeout: &str, resources: &str| {
+            let document = format!(
+                "<cib><configuration><crm_config><cluster_property_set id='cib-bootstrap-options'>\
+                 <nvpair id='a' name='have-watchdog' value='true'/><nvpair id='b' name='stonith-watchdog-timeout' value='{timeout}'/>\
+                 </cluster_property_set></crm_config><resources>{resources}</resources></configuration></cib>"
+            );
+            let settings = || Settings::read(settings, "a", &sbd::Options::default());
+            sbd(&cib::parse(&document).unwrap(), settings).map(|finding| finding.severity)
+        };
+        let (disk, device) =
+            ("SBD_DEVICE=/dev/x\n", "<primitive id='d' class='stonith' type='fence_sbd'/>");
+        assert_eq!((severity("", "10s", ""), severity(disk, "0", device)), (None, None));
+        assert_eq!(severity(disk, "10s", device), Some(Severity::Warning));
+        assert_eq!(severity(disk, "10s", ""), Some(Severity::Blocker));
+    }
 
     #[test]
     fn only_the_whole_name_of_a_package_counts() {

@@ -17,7 +17,7 @@ use cib::Element;
 use cib::move_over::Phase;
 use corosync_conf::Conf;
 
-use self::finding::Report;
+use self::finding::{Finding, Report};
 
 /// The steps of a move to Systole.
 #[derive(Debug, clap::Subcommand)]
@@ -135,12 +135,23 @@ fn check(is_local: bool) -> Result<Report, Error> {
     if !is_local {
         findings.extend(configuration::unsupported(&document, &conf));
         findings.extend(configuration::unsettled(&document));
+        findings.extend(missing_tokens(&conf));
     }
     findings.extend(host::findings(&document, &conf, me));
     for node in conf.nodes.values().filter(|node| !is_local && node.id != me.id) {
         findings.extend(remote::findings(node));
     }
     Ok(Report { findings })
+}
+
+/// `pcs cluster start --all` needs a token for each node, which a cluster of crmsh lacks.
+fn missing_tokens(conf: &Conf) -> Option<Finding> {
+    let known = client::hosts::known_hosts().ok()?.known_hosts;
+    let names = client::hosts::node_names(conf);
+    names.iter().any(|name| !known.contains_key(name)).then(|| {
+        let remedy = format!("set the password of hacluster on all nodes; after the installation run 'pcs host auth {}'", names.join(" "));
+        Finding::warning("pcs on this node is not authorized for all nodes", remedy)
+    })
 }
 
 fn read_conf() -> Result<Conf, Error> {
