@@ -59,6 +59,7 @@ fn move_over(world: &mut World) -> Told {
         }
     }
     world.cluster.start_all()?;
+    world.says(1, "pcs resource config", &["ruled"])?;
     world.does(1, "pcs property set maintenance-mode=false")?;
     world.until_idle(0)?;
     world.says(0, "pcs resource failcount", &["failed", "ser1"])?;

@@ -196,9 +196,12 @@ impl NodeCore {
             let outcome = self.nobody_decides();
             return self.answer(asker, outcome, out);
         }
-        if change.action == take_over::ACTION
-            && let Err(outcome) = self.may_take_over(from)
-        {
+        let is_allowed = if change.action == take_over::ACTION {
+            self.may_take_over(from)
+        } else {
+            self.may_configure(now)
+        };
+        if let Err(outcome) = is_allowed {
             return self.answer(asker, outcome, out);
         }
         let client = format!("{}/{}", self.name_of(from), change.caller.client);
@@ -434,6 +437,28 @@ impl NodeCore {
         }
         self.newer_offer(from)
             .map_or(Ok(()), |text| Err(Outcome::refused(ExitCode::TempFail, text)))
+    }
+
+    /// Delays the first change of a new log while a member is about to offer its configuration, which that change
+    /// would shut out.
+    fn may_configure(&mut self, now: Now) -> Result<(), Outcome> {
+        let head = self.store.head();
+        let present = Some(take_over::offer(cib::Version::of(head)));
+        let has_offer = |node: &&NodeId| {
+            !self.offers_refused.contains(node) && self.offer_of(**node).flatten() > present
+        };
+        let awaited =
+            self.view.members.keys().find(has_offer).filter(|_| take_over::is_unconfigured(head));
+        let Some(name) = awaited.map(|node| self.name_of(*node)) else { return Ok(()) };
+        if now.monotonic.since(*self.offer_awaited_since.get_or_insert(now.monotonic))
+            >= take_over::PATIENCE_MS
+        {
+            return Ok(());
+        }
+        let text = format!(
+            "the cluster is taking over the cib.xml of {name}; nothing was done, try again in a moment"
+        );
+        Err(Outcome::refused(ExitCode::TempFail, text))
     }
 
     /// Returns the version of what a node has from before there was a log; `None` while it has not

@@ -68,6 +68,8 @@ pub struct NodeCore {
     pub(super) unwritten: Unwritten,
     /// Nodes whose old `cib.xml` was refused because it cannot be used.
     pub(super) offers_refused: BTreeSet<NodeId>,
+    /// When a change first had to wait for such an offer.
+    pub(super) offer_awaited_since: Option<model::Monotonic>,
     /// The log is applied from its last snapshot on: only the configuration at its end counts.
     pub(super) is_opening: bool,
     /// Effects of the parts, waiting for their turn.
@@ -145,6 +147,7 @@ impl NodeCore {
             listening: Listening::new(),
             unwritten: Unwritten::default(),
             offers_refused: BTreeSet::new(),
+            offer_awaited_since: None,
             is_opening: true,
             queue: VecDeque::new(),
             settings,

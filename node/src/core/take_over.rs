@@ -13,6 +13,9 @@ use super::wishes;
 /// What a node calls its offer when it asks the DC. A DC of an earlier version refuses it.
 pub const ACTION: &str = "take-over";
 
+/// How long changes, and the executor of a node with an offer, wait for the take-over.
+pub const PATIENCE_MS: u64 = 10_000;
+
 /// The properties that no administrator has set.
 const CONTROLLERS: [&str; 6] = [
     "have-watchdog",
@@ -144,11 +147,14 @@ mod tests {
     }
 
     #[test]
-    fn what_somebody_has_configured_meanwhile_stays() {
+    fn a_change_waits_for_an_offer_and_stays_if_that_comes_too_late() {
         let found = configuration(40, "found");
         let mut cluster = Cluster::found(2, &[(1, &found)]);
         let xml = "<configuration><resources><primitive id=\"typed\" class=\"ocf\" provider=\"sim\" \
                    type=\"Thing\"/></resources></configuration>";
+        let early = cluster.change(NodeId(2), xml);
+        cluster.run(PATIENCE_MS + 100);
+        assert_eq!(cluster.code(early), Some(ExitCode::TempFail));
         cluster.change(NodeId(1), xml);
         cluster.run(100);
         assert_eq!(ask(&mut cluster, 1, &found), ExitCode::Old);

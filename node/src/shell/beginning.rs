@@ -2,6 +2,7 @@
 //! goes into the state in which it is to join, before its executor may start anything.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use cib::Element;
 use exec::files::{self, Keeping};
@@ -10,6 +11,7 @@ use model::{ExitCode, NodeId, NodeName, Paths};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::core::message::{Caller, Change};
+use crate::core::take_over::PATIENCE_MS;
 
 use super::found::{self, Found};
 use super::showing::Shown;
@@ -50,16 +52,21 @@ impl Beginning {
         let mut may_link = Some(may_link);
         let is_due = self.state != StartState::AsBefore && !self.mark.exists();
         // only a standby has to be known before anything may start here
-        if !is_due || self.state == StartState::Online {
-            drop(may_link.take());
-        }
+        let waits_for_state = is_due && self.state != StartState::Online;
         for remark in std::mem::take(&mut self.found.remarks) {
             // the loop is gone only when this process ends
             let _told = self.tools.send(ToolInput::Remark(remark)).await;
         }
         if let Some(offer) = self.found.offer.take() {
-            found::offer(offer, &self.tools, &self.shown).await;
+            // The node is online when its executor has joined. Whoever waits for that must find the configuration.
+            let mut offered = std::pin::pin!(found::offer(offer, &self.tools, &self.shown));
+            if tokio::time::timeout(Duration::from_millis(PATIENCE_MS), &mut offered).await.is_err()
+            {
+                may_link.take_if(|_| !waits_for_state);
+                offered.await;
+            }
         }
+        may_link.take_if(|_| !waits_for_state);
         if is_due {
             self.reach_state().await;
         }

@@ -44,16 +44,25 @@ fn only_in_systole(document: &Element) -> Vec<Finding> {
             Finding::blocker(text, "install it (resource-agents has those of the provider heartbeat), or replace the resource")
         })
         .collect();
-    if let Some(schema) =
-        document.get("validate-with").filter(|schema| schema.starts_with("pacemaker-4"))
-    {
-        let text = format!("the configuration has the schema {schema}, which Pacemaker 2 refuses");
+    let value = |name| document.get(name).unwrap_or("none");
+    let (features, schema) = (value("crm_feature_set"), value("validate-with"));
+    if is_of_pacemaker_3(features) || schema.starts_with("pacemaker-4") {
+        let text = format!(
+            "Pacemaker 2 refuses this configuration (feature set {features}, schema {schema})"
+        );
         all.push(Finding::blocker(
             text,
             "for Pacemaker 3 add --force; for an older one see 'With a stop' in moving.md",
         ));
     }
     all
+}
+
+/// Returns `true` for the feature sets from 3.20 on.
+fn is_of_pacemaker_3(feature_set: &str) -> bool {
+    let numbers: Vec<u32> =
+        feature_set.split('.').map_while(|number| number.parse().ok()).collect();
+    numbers.as_slice() >= [3, 20].as_slice()
 }
 
 /// Runs `systole move-back finish`.
@@ -163,6 +172,14 @@ mod tests {
                 .collect(),
             running: running.iter().map(|id| (*id).to_owned()).collect(),
         }]
+    }
+
+    #[test]
+    fn feature_sets_are_compared_as_numbers() {
+        assert_eq!(
+            ["3.7.1", "3.16.1", "3.20.5", "4.0"].map(is_of_pacemaker_3),
+            [false, false, true, true]
+        );
     }
 
     #[test]
