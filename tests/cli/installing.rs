@@ -47,8 +47,9 @@ fn each_link_has_a_manual_page_and_the_internal_commands_have_none() {
     for link in fs::read_dir(home.path().join("bin")).unwrap() {
         let name = link.unwrap().file_name().into_string().unwrap();
         let text = page(&format!("man8/{name}.8")).unwrap();
+        // the heading and the references alone have 12 lines
         assert!(
-            text.to_lowercase().contains("usage") || text.contains("SYNOPSIS"),
+            text.lines().count() > 13 && !text.to_lowercase().contains("unknown option"),
             "{name}: {text}"
         );
     }

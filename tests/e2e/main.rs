@@ -124,7 +124,7 @@ fn main() -> ExitCode {
     // The stories mostly wait, but an unoptimised program wants the whole machine.
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let at_once =
-        if std::env::var_os("SYSTOLE_PROGRAM").is_some() { (cores + 1).min(8) } else { 1 };
+        if std::env::var_os("SYSTOLE_PROGRAM").is_some() { (2 * cores).min(8) } else { 1 };
     arguments.test_threads.get_or_insert(at_once);
     let missing = world::missing();
     let check = Trial::test("the_journal_notices_what_is_active_twice", || {

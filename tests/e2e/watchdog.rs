@@ -133,7 +133,7 @@ fn under_systemd(world: &mut World) -> Told {
              ln -sf /lib/systemd/system/sbd.service {links}/$unit.service.requires/; done"
         ),
     )?;
-    world.does(0, &format!("sh {SOURCES}/packaging/postinst configure 0.1.0"))?;
+    world.does(0, &format!("sh {SOURCES}/packaging/after-install upgrade"))?;
     let found = world.does(0, &format!("find {links} -name sbd.service"))?.stdout;
     want(found.trim() == format!("{links}/pacemaker.service.wants/sbd.service"), || found)?;
 

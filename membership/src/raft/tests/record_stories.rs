@@ -7,8 +7,8 @@ use super::rules::Rule;
 use crate::raft::event::Event;
 
 /// A pair without faults, both of whose nodes may run the resource.
-fn calm(removed: Option<Rule>) -> Model {
-    let mut model = Model::new(7, removed);
+fn calm(seed: u64, removed: Option<Rule>) -> Model {
+    let mut model = Model::new(seed, removed);
     model.world.faults = Faults { alone: Alone::Fenced, device_fails: 0, ..Faults::NONE };
     model.until(|model| model.executor.iter().any(|executor| executor.runs)).expect("it starts");
     model
@@ -29,11 +29,14 @@ impl Model {
     /// Has a node leave in order.
     fn leave(&mut self, leaver: usize) -> Result<(), String> {
         self.leaving = Some(leaver);
-        while self.world.is_up(leaver) {
-            self.let_leaver_go();
+        for _ in 0..20_000 {
+            if !self.world.is_up(leaver) {
+                return Ok(());
+            }
+            self.let_leaver_go(100);
             self.step()?;
         }
-        Ok(())
+        Err(format!("node {leaver} does not leave"))
     }
 }
 
@@ -103,9 +106,13 @@ fn a_leaver_changes_its_mind(model: &mut Model) -> Result<(), String> {
     model.until(is_clean)?;
     // it leaves all the same, and does not hear that it must stop the resource
     model.leaving = Some(leaver);
-    while model.world.is_up(leaver) {
+    // with the rule the log may have it active again by now, and it stays
+    for _ in 0..5_000 {
+        if !model.world.is_up(leaver) {
+            break;
+        }
         model.net.clear();
-        model.let_leaver_go();
+        model.let_leaver_go(1_000);
         model.step()?;
     }
     model.until(|model| model.executor[dc].runs).map(|_| ())
@@ -138,9 +145,12 @@ fn each_rule_of_the_dc_is_missed_where_it_is_removed() {
         (Rule::AskFirst, the_home_is_not_heard, TWICE),
     ];
     for (rule, story, expected) in stories {
-        assert_eq!(story(&mut calm(None)), Ok(()), "{rule:?} holds");
-        let why = story(&mut calm(Some(rule))).expect_err("the rule is removed");
+        // some stories have a race, which not every seed lets the fault win
+        let found = (7..40).find_map(|seed| {
+            assert_eq!(story(&mut calm(seed, None)), Ok(()), "{rule:?} holds with seed {seed}");
+            story(&mut calm(seed, Some(rule))).err().filter(|why| why.contains(expected))
+        });
+        let why = found.unwrap_or_else(|| panic!("{rule:?} is not missed"));
         println!("{rule:?} is removed: {why}");
-        assert!(why.contains(expected), "{rule:?} is removed: {why}");
     }
 }

@@ -365,15 +365,16 @@ impl Model {
             59 => self.leaving = None,
             _ => {}
         }
-        self.let_leaver_go();
+        self.let_leaver_go(100);
     }
 
-    /// A leaver that is recorded clean is taken out of the voters, then its node daemon ends.
-    pub(super) fn let_leaver_go(&mut self) {
+    /// A leaver that is recorded clean is taken out of the voters, then its node daemon ends. That happens in
+    /// so many of a thousand calls.
+    pub(super) fn let_leaver_go(&mut self, permille: u64) {
         let (Some(leaver), Some(dc)) = (self.leaving, self.world.leader()) else { return };
         let records = self.records(dc);
         let clean = records.get(&leaver) == Some(&(self.executor[leaver].boot, State::Clean));
-        if leaver == dc || !clean || !self.world.chance.permille(100) {
+        if leaver == dc || !clean || !self.world.chance.permille(permille) {
             return;
         }
         let (node, id) = (self.world.nodes[leaver].id, self.world.request());

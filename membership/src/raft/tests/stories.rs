@@ -51,7 +51,11 @@ fn unmarked_empty_stores_are_born_once_the_whole_nodelist_is_here() {
 #[test]
 fn a_node_that_starts_again_during_the_birth_keeps_no_cluster_from_forming() {
     let mut hard = 0;
-    for seed in 1..=300 {
+    for seed in 1..=5_000 {
+        // the hard case is rare, so the search goes on until it has come
+        if seed > 300 && hard > 0 {
+            break;
+        }
         let mut world = World::new(seed, 3, false);
         world.faults = Faults { fsync_ms: 300, delay_ms: 20, ..Faults::NONE };
         let pause = world.chance.below(300);
