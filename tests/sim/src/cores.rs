@@ -78,7 +78,7 @@ impl World {
         let mut first = Vec::new();
         let core = NodeCore::open(settings, durable, clocks, &mut first);
         let group = Group::new(identity, self.conf.clone(), Monotonic(0));
-        let life = incarnation.0;
+        let (life, first_connection) = (incarnation.0, self.number());
         self.host(node).core = Some(DaemonLife {
             life,
             began: now,
@@ -95,6 +95,7 @@ impl World {
             frozen_until: 0,
             stalled_until: 0,
             executor_link: None,
+            first_connection,
         });
         self.note(|| format!("n{node} node daemon {life} starts"));
         self.carry_out(node, life, false, first);

@@ -147,6 +147,8 @@ pub(crate) struct DaemonLife {
     pub(crate) stalled_until: u64,
     /// Which connection to the executor it has.
     pub(crate) executor_link: Option<u64>,
+    /// Connections with a lower number were made to a predecessor, and ended with it.
+    pub(crate) first_connection: u64,
 }
 
 /// One incarnation of the executor.

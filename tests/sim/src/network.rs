@@ -103,7 +103,7 @@ impl World {
         }
         let Some(core) = self.hosts.get(&to).and_then(|host| host.core.as_ref()) else { return };
         let known = core.core.view().members.get(&from).map(|member| member.incarnation);
-        if known.is_some_and(|known| known > incarnation) {
+        if connection < core.first_connection || known.is_some_and(|known| known > incarnation) {
             return;
         }
         let life = core.life;
