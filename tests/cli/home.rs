@@ -61,7 +61,7 @@ impl Home {
         std::fs::create_dir_all(&agents).expect("a directory");
         std::fs::write(home.directory.join("cib.xml"), EMPTY).expect("a document");
         let agent = agents.join("Address");
-        std::fs::write(&agent, AGENT).expect("an agent");
+        write_closed(&agent, AGENT);
         std::fs::set_permissions(&agent, std::fs::Permissions::from_mode(0o755)).expect("a mode");
         home
     }
@@ -125,7 +125,7 @@ impl Home {
     pub(crate) fn write(&self, name: &str, text: &str) {
         let path = self.directory.join(name);
         std::fs::create_dir_all(path.parent().expect("a directory")).expect("directories");
-        std::fs::write(path, text).expect("a file");
+        write_closed(&path, text);
     }
 
     /// Reads a file below this directory.
@@ -184,4 +184,18 @@ impl Drop for Home {
         // what is left in the temporary directory harms nobody
         let _left = std::fs::remove_dir_all(&self.directory);
     }
+}
+
+/// Writes a file, and waits until no process has it open for writing.
+///
+/// A child that another test has just forked holds a copy of the descriptor until its `exec`, and a program in that
+/// file could not be run meanwhile.
+fn write_closed(path: &std::path::Path, text: &str) {
+    let mut file = std::fs::File::create(path).expect("a file");
+    file.lock().expect("a lock");
+    std::io::Write::write_all(&mut file, text.as_bytes()).expect("room for the file");
+    drop(file);
+    std::fs::File::open(path)
+        .and_then(|file| file.lock_shared())
+        .expect("the lock of the last copy");
 }
