@@ -146,8 +146,5 @@ fn whole(world: &World) -> Result<(), String> {
     if world.schedule.faults_end_at > world.now || !world.agents.is_empty() {
         return Err("a fault or a fence agent has not ended".to_owned());
     }
-    afterwards::check(&world.hosts, |node| {
-        let daemon = world.hosts.get(&node).and_then(|host| host.core.as_ref());
-        world.clocks(node, daemon.map_or(world.now, |daemon| daemon.began))
-    })
+    afterwards::check(&world.hosts, |node| world.daemon_clocks(node))
 }

@@ -64,7 +64,7 @@ impl World {
             && self.agents.is_empty()
             && self.are_watchdogs_fed()
             && self.hosts.values().all(|host| host.is_undisturbed(self.setting.fencing))
-            && afterwards::is_idle(&self.hosts);
+            && afterwards::is_idle(&self.hosts, |node| self.daemon_clocks(node));
         if !is_idle {
             self.schedule.idle_since = None;
             return false;

@@ -312,6 +312,12 @@ impl World {
         Now { monotonic: Monotonic(self.now - began), wall: self.wall(node) }
     }
 
+    /// Returns the clocks as the node daemon of `node` reads them.
+    pub(crate) fn daemon_clocks(&self, node: NodeId) -> Now {
+        let daemon = self.hosts.get(&node).and_then(|host| host.core.as_ref());
+        self.clocks(node, daemon.map_or(self.now, |daemon| daemon.began))
+    }
+
     /// Returns `true` while agents, devices and the scheduler fail at random.
     pub(crate) fn has_random_failures(&self) -> bool {
         self.setting.random_failures && !self.calm

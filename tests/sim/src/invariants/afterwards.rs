@@ -13,18 +13,21 @@ use crate::host::Host;
 use crate::setting::RESOURCES;
 
 /// Returns `true` if all nodes are in one view, follow one DC, and that DC has nothing to do.
-pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>) -> bool {
+pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> Now) -> bool {
     let daemon = |node: &NodeId| hosts.get(node)?.core.as_ref().map(|life| &life.core);
     let Some(dc) = hosts.keys().next().and_then(daemon).and_then(NodeCore::dc) else {
         return false;
     };
     let Some(leader) = daemon(&dc) else { return false };
     let follows = |core: &NodeCore| core.dc() == Some(dc) && core.view() == leader.view();
+    // a fencing that has failed is tried again after a pause
+    let is_fencing = |why: &Waiting| matches!(why, Waiting::Fencing { .. });
     leader.controller().duty() == Duty::Dc
         && leader.controller().is_idle()
         && leader.fencer().targets().next().is_none()
         && hosts.iter().all(|(node, host)| leader.view().has_boot(*node, host.boot))
         && hosts.keys().all(|node| daemon(node).is_some_and(follows))
+        && !leader.controller().waiting(now(dc)).iter().any(is_fencing)
 }
 
 /// Says why the cluster is not whole yet.
@@ -41,7 +44,9 @@ pub(crate) fn check(
         if life.core.is_leaving() || host.hang.is_some() {
             return Err(format!("n{id} is leaving or hangs"));
         }
-        if !host.has_storage {
+        // a node may get its first unfencing only with its first resource
+        let runs_any = RESOURCES.iter().any(|name| host.active.contains(&ResourceId::from(*name)));
+        if !host.has_storage && (host.cut_off_at.is_some() || runs_any) {
             return Err(format!("n{id} has no storage"));
         }
         if let Some(reason) = life.core.log_stopped() {
