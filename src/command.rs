@@ -41,7 +41,7 @@ enum Command {
     },
     /// Make a link to this program for each tool
     InstallLinks {
-        /// Where the links go, such as /usr/local/sbin
+        /// The directory for the links, such as /usr/local/sbin
         #[arg(value_name = "DIR")]
         directory: PathBuf,
     },

@@ -1,4 +1,4 @@
-//! What a configuration carries while its cluster moves between Pacemaker and Systole.
+//! The state of a move between Pacemaker and Systole, stored in the configuration.
 //!
 //! Both programs keep unknown cluster properties and write them to `cib.xml` on every node. So two properties take
 //! the phase of the move, and the transient attributes that `cib.xml` lacks, from one program to the other.
@@ -18,7 +18,7 @@ const MAINTENANCE: &str = "maintenance-mode";
 /// Attributes that belong to one run of the daemons, not to the node.
 const NOT_SAVED: [&str; 4] = ["shutdown", "terminate", "probe_complete", "#feature-set"];
 
-/// How far a move is.
+/// The phase of a move.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
     /// Pacemaker runs, and the attributes are saved.
@@ -41,7 +41,7 @@ const PHASES: [(Phase, &str); 4] = [
 /// The phase of a move, and when its attributes were saved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mark {
-    /// How far the move is.
+    /// The phase that the move has reached.
     pub phase: Phase,
     /// Seconds since 1970, or 0 if nothing was saved.
     pub time: i64,
@@ -152,7 +152,7 @@ pub fn without_maintenance(document: &Element) -> Element {
     document
 }
 
-/// What a change does to a move that is under way.
+/// The effect of a configuration change on a move in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// There is no move, or it goes on.

@@ -27,8 +27,8 @@ use wire::tools::{
 const ELECTION_LOOKS: u32 = 15;
 const ELECTION_PAUSE: Duration = Duration::from_millis(200);
 
-/// How long the end of a move from Pacemaker waits for the probes.
-const PROBES_PATIENCE: Duration = Duration::from_secs(60);
+/// Timeout for the probes at the end of a move from Pacemaker.
+const PROBES_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Why the cluster could not be asked.
 #[derive(Debug, thiserror::Error)]
@@ -167,7 +167,7 @@ impl Live {
             return Ok(outcome);
         }
         // The change ends a move from Pacemaker, and the DC wants its plan checked.
-        let objections = if self.wait_idle(PROBES_PATIENCE)? {
+        let objections = if self.wait_idle(PROBES_TIMEOUT)? {
             let document = self.query(None).map_err(|error| LiveError::Failed(error.chain()))?;
             move_over::objections(&document)
         } else {

@@ -1,4 +1,4 @@
-//! What the end of maintenance mode would do to a cluster that has moved between Pacemaker and Systole.
+//! Checks whether leaving maintenance mode after a move between Pacemaker and Systole would disturb a service.
 
 use std::fmt;
 

@@ -22,12 +22,12 @@ pub struct SpareCopies {
     trees: Vec<Tree>,
 }
 
-/// What a check has done.
+/// The result of [`SpareCopies::check`].
 #[derive(Debug, Default)]
 pub struct Report {
     /// The files and directories that were written again.
     pub restored: Vec<PathBuf>,
-    /// Those that could not be; the next check tries again.
+    /// The paths that could not be restored. The next check retries them.
     pub failed: Vec<(PathBuf, io::Error)>,
 }
 

@@ -48,7 +48,7 @@ pub struct Options {
     /// Hosts in the cluster, 2 to 8
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u8).range(2..=8))]
     nodes: u8,
-    /// What happens to the host that holds the address
+    /// The fault to inject on the host that holds the address
     #[arg(long, value_enum, default_value_t = Fault::Crash)]
     fault: Fault,
     /// Leave the cluster up at the end and say how to get in

@@ -64,7 +64,7 @@ pub struct Options {
     /// The directory for the socket and the running operations [default: /run/systole]
     #[arg(long, value_name = "DIRECTORY")]
     run: Option<std::path::PathBuf>,
-    /// How many agents run at once [default: PCMK_node_action_limit, or two for each processor]
+    /// Maximum number of concurrent agents [default: PCMK_node_action_limit, or two for each processor]
     #[arg(long, value_name = "N")]
     processes: Option<std::num::NonZeroUsize>,
 }

@@ -3,7 +3,7 @@
 use crate::usage;
 use crate::usage::{AREAS, GLOBAL};
 
-/// What the options of all commands take.
+/// Value placeholders of the global options.
 const VALUES: [(&str, &str); 4] = [
     ("-f", " <file>"),
     ("--corosync_conf", " <file>"),

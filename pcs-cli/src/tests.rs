@@ -198,7 +198,7 @@ fn strange() -> impl Strategy<Value = String> {
     })
 }
 
-/// How a command has ended.
+/// The result of a command.
 #[derive(Debug, PartialEq, Eq)]
 enum Ending {
     /// It was not run, because it would leave its files.

@@ -30,7 +30,7 @@ pub struct Away {
 pub struct Operation {
     /// The resource; instances may have numbers.
     pub resource: String,
-    /// Where it ran.
+    /// The node on which the operation ran.
     #[serde(default)]
     pub node: String,
     /// `start`, `monitor` …

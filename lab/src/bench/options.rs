@@ -7,7 +7,7 @@ use clap::{ValueEnum, value_parser};
 /// The options of `systole bench`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Arguments {
-    /// What to measure
+    /// The benchmark to run
     what: Benchmark,
     /// Hosts, 2 to 16
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u8).range(2..=16))]
@@ -18,7 +18,7 @@ pub struct Arguments {
     /// The token in corosync.conf [default: 1000; balancer: 3000]
     #[arg(long, value_name = "MS|default", value_parser = Token::parse)]
     token: Option<Token>,
-    /// Which resource agents run
+    /// The resource agents to use
     #[arg(long, value_enum, default_value_t = Agents::Installed)]
     agents: Agents,
     /// failover: which node loses its power

@@ -451,7 +451,7 @@ impl NodeCore {
             self.view.members.keys().find(has_offer).filter(|_| take_over::is_unconfigured(head));
         let Some(name) = awaited.map(|node| self.name_of(*node)) else { return Ok(()) };
         if now.monotonic.since(*self.offer_awaited_since.get_or_insert(now.monotonic))
-            >= take_over::PATIENCE_MS
+            >= take_over::TIMEOUT_MS
         {
             return Ok(());
         }

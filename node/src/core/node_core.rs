@@ -68,7 +68,7 @@ pub struct NodeCore {
     pub(super) unwritten: Unwritten,
     /// Nodes whose old `cib.xml` was refused because it cannot be used.
     pub(super) offers_refused: BTreeSet<NodeId>,
-    /// When a change first had to wait for such an offer.
+    /// The time at which a change first waited for a node to offer its old `cib.xml`.
     pub(super) offer_awaited_since: Option<model::Monotonic>,
     /// The log is applied from its last snapshot on: only the configuration at its end counts.
     pub(super) is_opening: bool,

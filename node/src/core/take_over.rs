@@ -13,8 +13,8 @@ use super::wishes;
 /// What a node calls its offer when it asks the DC. A DC of an earlier version refuses it.
 pub const ACTION: &str = "take-over";
 
-/// How long changes, and the executor of a node with an offer, wait for the take-over.
-pub const PATIENCE_MS: u64 = 10_000;
+/// Timeout for the take-over. Changes wait for it, and so does the executor of a node that offers a `cib.xml`.
+pub const TIMEOUT_MS: u64 = 10_000;
 
 /// The properties that no administrator has set.
 const CONTROLLERS: [&str; 6] = [
@@ -153,7 +153,7 @@ mod tests {
         let xml = "<configuration><resources><primitive id=\"typed\" class=\"ocf\" provider=\"sim\" \
                    type=\"Thing\"/></resources></configuration>";
         let early = cluster.change(NodeId(2), xml);
-        cluster.run(PATIENCE_MS + 100);
+        cluster.run(TIMEOUT_MS + 100);
         assert_eq!(cluster.code(early), Some(ExitCode::TempFail));
         cluster.change(NodeId(1), xml);
         cluster.run(100);

@@ -11,7 +11,7 @@ use model::{ExitCode, NodeId, NodeName, Paths};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::core::message::{Caller, Change};
-use crate::core::take_over::PATIENCE_MS;
+use crate::core::take_over::TIMEOUT_MS;
 
 use super::found::{self, Found};
 use super::showing::Shown;
@@ -60,7 +60,7 @@ impl Beginning {
         if let Some(offer) = self.found.offer.take() {
             // The node is online when its executor has joined. Whoever waits for that must find the configuration.
             let mut offered = std::pin::pin!(found::offer(offer, &self.tools, &self.shown));
-            if tokio::time::timeout(Duration::from_millis(PATIENCE_MS), &mut offered).await.is_err()
+            if tokio::time::timeout(Duration::from_millis(TIMEOUT_MS), &mut offered).await.is_err()
             {
                 may_link.take_if(|_| !waits_for_state);
                 offered.await;

@@ -12,7 +12,7 @@ use model::{BootId, NodeId};
 
 use super::disk::DECISIONS;
 
-/// Has the mark of the last `cib.xml` for which the log was set aside.
+/// The file that stores the mark of the last `cib.xml` for which the log was set aside.
 const HANDLED: &str = "moved-over";
 
 /// Reads `cib.xml` if it has the mark of a move.
@@ -43,7 +43,7 @@ pub(super) fn set_log_aside(cib_dir: &Path, mark: Mark, now_secs: i64) -> io::Re
     files::replace(&handled, mark.as_bytes(), Keeping::CONFIGURATION)
 }
 
-/// Why saved attributes are not used.
+/// Error returned if the host has booted since its attributes were saved.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the attributes that were saved for the move are not used, because this host has booted since"

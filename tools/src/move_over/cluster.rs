@@ -11,8 +11,8 @@ use corosync_conf::{Conf, NodeEntry};
 
 use super::{Error, progress};
 
-/// How long the cluster may take for one step.
-const PATIENCE: Duration = Duration::from_secs(120);
+/// Timeout for each wait on the cluster.
+const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Returns `true` if Systole's node daemon runs on this host.
 pub(super) fn is_systole() -> bool {
@@ -77,7 +77,7 @@ pub(super) fn local_node(conf: &Conf) -> Result<&NodeEntry, Error> {
     })
 }
 
-/// Sets a cluster property that people set, too, wherever it stands.
+/// Sets `maintenance-mode` with `crm_attribute`, which finds the property in any property set.
 pub(super) fn set_maintenance(is_on: bool) -> Result<(), Error> {
     let value = is_on.to_string();
     output(
@@ -111,7 +111,7 @@ pub(super) fn set_mark(mark: Mark, nodes: &[SavedNode]) -> Result<(), Error> {
 
 /// Waits until the cluster has nothing left to do.
 pub(super) fn wait_until_idle() -> Result<(), Error> {
-    output("crm_resource", &["--wait", &format!("--timeout={}s", PATIENCE.as_secs())], None)
+    output("crm_resource", &["--wait", &format!("--timeout={}s", STEP_TIMEOUT.as_secs())], None)
         .map(drop)
 }
 
@@ -123,7 +123,7 @@ pub(super) fn wait_for(
 ) -> Result<(), Error> {
     let began = Instant::now();
     while !holds()? {
-        if began.elapsed() > PATIENCE {
+        if began.elapsed() > STEP_TIMEOUT {
             return Err(Error::Timeout(what));
         }
         std::thread::sleep(Duration::from_millis(250));

@@ -1,10 +1,10 @@
-//! What a check has found.
+//! The findings of the checks before a move.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Whether the move can go on.
+/// The severity of a finding. A blocker stops the move unless it is forced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Severity {

@@ -1,6 +1,6 @@
 //! `systole move-over` and `systole move-back`: the exchange of Pacemaker and Systole under running resources.
 //!
-//! [`cib::move_over`] has what the configuration carries meanwhile.
+//! [`cib::move_over`] defines the state that the configuration stores during a move.
 
 mod back;
 mod cluster;
@@ -62,7 +62,7 @@ pub enum Back {
     },
 }
 
-/// Why a step ended early.
+/// An error in a step of a move.
 #[derive(Debug, thiserror::Error)]
 enum Error {
     #[error("run this command as root")]

@@ -13,7 +13,7 @@ use super::finding::Finding;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// What a connection attempt shows while corosync runs, so that nothing listens on the TCP port.
+/// The result of a connection attempt. While corosync runs, nothing listens on the TCP port.
 #[derive(Debug, PartialEq, Eq)]
 enum Port {
     /// The host itself has refused the connection.

@@ -47,7 +47,7 @@ enum Story {
     Storage {
         #[command(flatten)]
         hosts: Hosts,
-        /// How often the host fails
+        /// The number of host failures
         #[arg(default_value_t = storage::FAILOVERS)]
         times: u32,
     },
