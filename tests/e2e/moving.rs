@@ -117,11 +117,20 @@ fn there_and_back(world: &mut World) -> Told {
     }
     move_over(world)?;
 
+    world.refuses(0, "systole move-over check", &["already runs", "maintenance-mode=false"])?;
+    world.does(0, "mkdir /run/failing && ln -s /bin/false /run/failing/crm_resource")?;
+    world.refuses(
+        0,
+        "PATH=/run/failing:$PATH systole move-back prepare",
+        &["'crm_resource --wait", "Maintenance mode is on"],
+    )?;
     world.says(0, "systole move-back prepare", &["The cluster is ready"])?;
     let stopped = world.does(0, "pcs cluster stop --all")?.both();
     want(!stopped.contains("stonith confirm"), || format!("the planned stop warns: {stopped}"))?;
     start_pacemaker(world)?;
     world.says(0, &unpacked("move-back finish"), &["Pacemaker manages the cluster again"])?;
+    world.refuses(0, &unpacked("move-back finish"), &["no unfinished move back"])?;
+    world.refuses(0, &unpacked("move-back prepare"), &["does not run", "pcs cluster start"])?;
     world
         .does(0, &format!("{THEIRS} crm_attribute -n batch-limit -v 17 && crm_resource --wait"))?;
 

@@ -155,6 +155,10 @@ pub(super) fn nodes(document: &Element) -> Vec<SavedNode> {
 pub(super) fn save(phase: Phase) -> Result<(), Error> {
     progress("Turning maintenance mode on ...");
     set_maintenance(true)?;
+    save_attributes(phase).map_err(|error| Error::NotSaved(Box::new(error)))
+}
+
+fn save_attributes(phase: Phase) -> Result<(), Error> {
     wait_until_idle()?;
     let nodes = nodes(&query()?);
     let mark = Mark { phase, time: jiff::Timestamp::now().as_second() };

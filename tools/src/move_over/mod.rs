@@ -67,9 +67,13 @@ pub enum Back {
 enum Error {
     #[error("run this command as root")]
     NotRoot,
-    #[error("Systole already runs on this node")]
+    #[error(
+        "Systole already runs on this node. To end a move: pcs property set maintenance-mode=false"
+    )]
     SystoleRuns,
-    #[error("Systole does not run on this node")]
+    #[error(
+        "Systole does not run on this node; start it with 'pcs cluster start', or use another node"
+    )]
     SystoleIsDown,
     #[error(
         "Systole still runs on this node; this step is for Pacemaker. To stay with Systole: pcs property set maintenance-mode=false"
@@ -81,10 +85,16 @@ enum Error {
     Conf(String),
     #[error("nothing was changed; remove what blocks the move, or add --force")]
     Blocked,
-    #[error("no move back is prepared in this configuration")]
+    #[error(
+        "this configuration has no unfinished move back. If maintenance mode is still on, check 'crm_simulate --live-check' and turn it off"
+    )]
     NotPrepared,
-    #[error("{0} did not happen in time; maintenance mode is on, run this command again")]
+    #[error("timed out waiting for {0}; see 'crm_mon -1', then run this command again")]
     Timeout(&'static str),
+    #[error(
+        "{0}\nMaintenance mode is on, so no resource is monitored. To give up the move: pcs property set maintenance-mode=false"
+    )]
+    NotSaved(Box<Self>),
     #[error("{0}")]
     Refused(String),
 }
