@@ -1,7 +1,9 @@
 //! Links to the other node daemons: gRPC over mTLS, one stream a direction, each in order.
 //!
 //! A message for a peer that cannot be reached is dropped, and the loop is told when a link comes
-//! up again: raft repeats what matters to it, and the DC tells a peer everything anew.
+//! up again: raft repeats what matters to it, and the DC tells a peer everything anew. A connection
+//! carries only messages that were sent after the loop learned of it, so no message overtakes the
+//! repetition of a lost one.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -52,11 +54,22 @@ const FAREWELL: Duration = Duration::from_millis(300);
 #[derive(Debug)]
 pub(crate) enum PeerInput {
     /// Our link to a peer is up; what was sent before may be lost.
-    Up(NodeId),
+    Up(NodeId, Connection),
     /// Our link to a peer broke.
     Down(NodeId),
     /// A peer said something.
     Said { from: NodeId, incarnation: Incarnation, message: message::Kind },
+}
+
+/// The number of an outgoing connection to one peer. The default value is that of no connection.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Connection(u64);
+
+/// Messages that travel together, with the connection that they were written for.
+#[derive(Debug)]
+struct Batch {
+    connection: Connection,
+    messages: Vec<Message>,
 }
 
 /// A peer as the configuration names it.
@@ -79,7 +92,9 @@ pub(crate) struct Peers {
 
 #[derive(Debug)]
 struct Outbox {
-    queue: mpsc::Sender<Vec<Message>>,
+    queue: mpsc::Sender<Batch>,
+    /// The newest connection that the loop knows of.
+    connection: Connection,
     /// How many messages are in the queue.
     queued: Arc<AtomicUsize>,
     held: Held,
@@ -96,7 +111,8 @@ impl Outbox {
         // a snapshot that finds the queue empty goes through, whatever else goes with it
         let before = self.queued.fetch_add(count, Ordering::Relaxed);
         let has_room = before == 0 || before + count <= OUTBOX_MAX;
-        let is_put = has_room && self.queue.try_send(messages).is_ok();
+        let batch = Batch { connection: self.connection, messages };
+        let is_put = has_room && self.queue.try_send(batch).is_ok();
         if !is_put {
             self.queued.fetch_sub(count, Ordering::Relaxed);
         }
@@ -230,9 +246,19 @@ impl Peers {
             inbox: self.inbox.clone(),
             messages,
             orders,
+            connection: Connection::default(),
         };
         let held = Held::new(Instant::now());
-        Outbox { queue, queued, held, dial, task: tokio::spawn(link.run()), is_up }
+        let connection = link.connection;
+        Outbox { queue, connection, queued, held, dial, task: tokio::spawn(link.run()), is_up }
+    }
+
+    /// Starts to use the connection that [`PeerInput::Up`] announced. Earlier messages are dropped.
+    pub(crate) fn connected(&mut self, peer: NodeId, connection: Connection) {
+        if let Some(outbox) = self.outboxes.get_mut(&peer) {
+            outbox.connection = connection;
+            outbox.held.messages.clear();
+        }
     }
 
     /// Has a message sent with the next [`Self::flush`] or soon after it; one for an unknown peer is dropped.
@@ -304,7 +330,8 @@ struct Link {
     me: Hello,
     trust: Arc<Trust>,
     inbox: mpsc::Sender<PeerInput>,
-    messages: mpsc::Receiver<Vec<Message>>,
+    messages: mpsc::Receiver<Batch>,
+    connection: Connection,
     queued: Arc<AtomicUsize>,
     orders: watch::Receiver<(Vec<SocketAddr>, u64)>,
 }
@@ -352,25 +379,29 @@ impl Link {
             return;
         };
         let mut client = PeerClient::new(channel).max_encoding_message_size(MESSAGE_MAX);
-        // what was queued for the link before is stale: the loop is told to tell anew
-        while let Ok(messages) = self.messages.try_recv() {
-            self.queued.fetch_sub(messages.len(), Ordering::Relaxed);
+        // free the queue before the loop repeats what was lost
+        while let Ok(batch) = self.messages.try_recv() {
+            self.queued.fetch_sub(batch.messages.len(), Ordering::Relaxed);
         }
+        self.connection.0 += 1;
         let (forward, outgoing) = mpsc::channel(64);
         let hello = Message { kind: Some(message::Kind::Hello(self.me.clone())) };
         if forward.try_send(vec![hello]).is_err() {
             return;
         }
         let mut call = tokio::spawn(async move { client.link(Together::new(outgoing)).await });
-        if self.inbox.send(PeerInput::Up(self.peer)).await.is_err() {
+        if self.inbox.send(PeerInput::Up(self.peer, self.connection)).await.is_err() {
             return;
         }
         self.is_up.store(true, Ordering::Relaxed);
         loop {
             tokio::select! {
-                messages = self.messages.recv() => match messages {
-                    Some(messages) => {
+                batch = self.messages.recv() => match batch {
+                    Some(Batch { connection, messages }) => {
                         self.queued.fetch_sub(messages.len(), Ordering::Relaxed);
+                        if connection != self.connection {
+                            continue;
+                        }
                         tokio::select! {
                             sent = forward.send(messages) => if sent.is_err() { break },
                             _ended = &mut call => break,
@@ -499,6 +530,39 @@ mod tests {
         assert_eq!(say(1_004, status("4")), []);
         assert_eq!(say(1_013, status("5")), [status("4"), status("5")]);
         assert!(held.take_due(at(2_000)).is_empty());
+    }
+
+    fn start(
+        node: u32,
+        listeners: Vec<std::net::TcpListener>,
+    ) -> (Peers, mpsc::Receiver<PeerInput>) {
+        let trust = Trust::new(&[7; 256], "test", NodeId(node)).unwrap();
+        let (inbox, inputs) = mpsc::channel(16);
+        let hello = Hello { node, ..Hello::default() };
+        (Peers::start(hello, Arc::new(trust), listeners, inbox).unwrap(), inputs)
+    }
+
+    #[tokio::test]
+    async fn a_connection_carries_nothing_that_was_sent_before_the_loop_knew_of_it() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let (peer, addresses) = (NodeId(2), vec![listener.local_addr().unwrap()]);
+        let (_receiver, mut received) = start(2, vec![listener]);
+        let (mut sender, mut links) = start(1, Vec::new());
+        sender.configure(&[PeerAddress { id: peer, addresses }]);
+        let Some(PeerInput::Up(_, connection)) = links.recv().await else { panic!("no link") };
+
+        sender.send(peer, message::Kind::Raft(b"queued".to_vec()));
+        sender.flush();
+        sender.send(peer, status("held"));
+        sender.connected(peer, connection);
+        let first = message::Kind::Raft(b"first".to_vec());
+        sender.send(peer, first.clone());
+        sender.flush();
+
+        let Some(PeerInput::Said { message, .. }) = received.recv().await else {
+            panic!("no message")
+        };
+        assert_eq!(message, first);
     }
 
     #[tokio::test]

@@ -396,7 +396,8 @@ impl Daemon {
 
     fn take_peer(&mut self, input: PeerInput) {
         match input {
-            PeerInput::Up(node) => {
+            PeerInput::Up(node, connection) => {
+                self.peers.connected(node, connection);
                 self.unconnected.remove(&node);
                 self.step(Input::PeerUp(node));
             }
