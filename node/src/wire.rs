@@ -230,9 +230,9 @@ pub fn message_to_wire(message: PeerMessage) -> peer::message::Kind {
             };
             Kind::Ask(peer::message::Ask { id, what: Some(what) })
         }
-        PeerMessage::Answer { id, outcome } => {
+        PeerMessage::Answer { id, outcome, applied } => {
             let outcome = Some(outcome_to_wire(outcome));
-            Kind::Answer(peer::message::Answer { id, outcome })
+            Kind::Answer(peer::message::Answer { id, outcome, applied })
         }
         PeerMessage::MayLeave => Kind::MayLeave(peer::message::MayLeave {}),
         PeerMessage::ExpectedVotes(votes) => Kind::ExpectedVotes(votes),
@@ -288,6 +288,7 @@ pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unkno
         Kind::Answer(answer) => PeerMessage::Answer {
             id: answer.id,
             outcome: outcome_from_wire(answer.outcome.unwrap_or_default()),
+            applied: answer.applied,
         },
         Kind::MayLeave(_) => PeerMessage::MayLeave,
         Kind::ExpectedVotes(votes) => PeerMessage::ExpectedVotes(votes),

@@ -668,6 +668,11 @@ impl Consensus {
         self.applied
     }
 
+    /// Returns the last entry that is known to be committed. It is applied once it is on this node's disk.
+    pub fn committed_index(&self) -> u64 {
+        self.raw.as_ref().map_or(0, |raw| raw.raft.raft_log.committed)
+    }
+
     /// Returns the last entry of the log.
     pub fn last_index(&self) -> u64 {
         self.raw.as_ref().map_or(0, |raw| raw.raft.raft_log.last_index())

@@ -353,13 +353,28 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         self.questions.remember_answer(node, id, outcome.clone());
-        self.send(node, PeerMessage::Answer { id, outcome }, out);
+        self.send_answer(node, id, outcome, out);
+    }
+
+    pub(super) fn send_answer(&self, to: NodeId, id: u64, outcome: Outcome, out: &mut Vec<Output>) {
+        let applied = self.consensus.applied_index();
+        self.send(to, PeerMessage::Answer { id, outcome, applied }, out);
+    }
+
+    /// Returns true if this node knows of a committed change that its configuration does not have yet.
+    ///
+    /// A change is committed when a majority has it on disk, and the disk of this node may be slower.
+    pub fn is_catching_up(&self) -> bool {
+        let committed = self.consensus.committed_index().max(self.questions.dc_applied());
+        // the jobs of the DC are mostly changes that are not proposed yet
+        let is_applying = self.duty() != Duty::Dc && self.jobs.is_behind();
+        self.log_stopped().is_none() && (is_applying || committed > self.consensus.applied_index())
     }
 
     /// The link to a node is new: answers may have been lost with the old one.
     pub(super) fn repeat_answers(&self, to: NodeId, out: &mut Vec<Output>) {
         for (id, outcome) in self.questions.answers(to) {
-            self.send(to, PeerMessage::Answer { id, outcome: outcome.clone() }, out);
+            self.send_answer(to, id, outcome.clone(), out);
         }
     }
 
@@ -382,8 +397,7 @@ impl NodeCore {
         let asker = Asker::Peer { node: from, id };
         let answer = self.questions.answers(from).find(|(number, _)| *number == id);
         if let Some((_, outcome)) = answer {
-            let outcome = outcome.clone();
-            return self.send(from, PeerMessage::Answer { id, outcome }, out);
+            return self.send_answer(from, id, outcome.clone(), out);
         }
         let is_under_way = self.postponed.is_awaited_by(&asker)
             || self.questions.is_idle_waiter(&asker)

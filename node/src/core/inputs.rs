@@ -173,14 +173,15 @@ impl NodeCore {
                 self.tell_attributes(now, attributes::Event::Received(changes));
             }
             PeerMessage::Ask { id: PING_ID, .. } => self.respond_to_ping(from, out),
-            PeerMessage::Answer { id: PING_ID, outcome } => {
+            PeerMessage::Answer { id: PING_ID, outcome, applied: _ } => {
                 self.take_ping_response(now, from, &outcome)
             }
             PeerMessage::Ask { id, what } => {
                 self.take_question(now, from, id, what, out);
             }
-            PeerMessage::Answer { id, outcome } => {
+            PeerMessage::Answer { id, outcome, applied } => {
                 if !self.leader_check_answered(now, id, &outcome) {
+                    self.questions.note_dc_applied(applied);
                     // who hears that something is done looks for it here next
                     self.with_store(now, Waiting::Answer { id, outcome }, out);
                 }

@@ -142,7 +142,7 @@ impl NodeCore {
             self.pings.has_executor_failed() && Safeguard::ExecutorDeadline.is_enabled();
         let code = if has_failed { ExitCode::Unavailable } else { ExitCode::Ok };
         let outcome = Outcome { code, ..Outcome::done() };
-        self.send(from, PeerMessage::Answer { id: PING_ID, outcome }, out);
+        self.send_answer(from, PING_ID, outcome, out);
     }
 
     /// Takes the response of another member to a ping.

@@ -39,8 +39,8 @@ pub enum PeerMessage {
     Attributes(Vec<AttributeChange>),
     /// Something for the DC, from a tool on the node this comes from.
     Ask { id: u64, what: Ask },
-    /// What came of it.
-    Answer { id: u64, outcome: Outcome },
+    /// The response to an `Ask`, with the index of the last log entry that the sender has applied.
+    Answer { id: u64, outcome: Outcome, applied: u64 },
     /// The DC lets the node go that this goes to.
     MayLeave,
     /// An operator has set the votes expected.

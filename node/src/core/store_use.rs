@@ -112,7 +112,8 @@ mod tests {
     use cib::versions::Version;
     use model::ExitCode;
 
-    use crate::core::message::{Change, ToolRequest};
+    use crate::core::Input;
+    use crate::core::message::{Change, Outcome, PeerMessage, ToolRequest};
     use crate::core::testing::{Cluster, TOKEN_MS};
     use crate::core::work::AT_ONCE_BYTES;
 
@@ -176,6 +177,40 @@ mod tests {
         }
         assert_eq!(cluster.code(large), Some(ExitCode::Ok));
         assert!(cluster.core(follower).store().committed().find_id("large").is_some());
+    }
+
+    #[test]
+    fn a_node_with_a_slow_disk_knows_that_it_lacks_a_committed_change() {
+        for asks_itself in [true, false] {
+            let mut cluster = Cluster::new(3);
+            let slow = cluster.follower();
+            assert!(!cluster.core(slow).is_catching_up());
+            cluster.host(slow).pending_writes = Some(Vec::new());
+            let asker = if asks_itself { slow } else { cluster.dc() };
+            let change = cluster.change(asker, &property("new", 1));
+            cluster.deliver();
+            let has_it = |c: &Cluster| c.core(slow).store().committed().find_id("new").is_some();
+            assert_eq!(cluster.code(change), Some(ExitCode::Ok));
+            assert!(!has_it(&cluster) && cluster.core(slow).is_catching_up());
+
+            for seq in cluster.host(slow).pending_writes.take().unwrap() {
+                cluster.input(slow, Input::Persisted { seq, took_ms: 1 });
+            }
+            assert!(has_it(&cluster) && !cluster.core(slow).is_catching_up());
+        }
+    }
+
+    #[test]
+    fn an_answer_tells_a_node_of_entries_that_it_has_not_received() {
+        let mut cluster = Cluster::new(3);
+        let (dc, follower) = (cluster.dc(), cluster.follower());
+        let applied = cluster.core(follower).consensus.applied_index() + 1;
+        let message = PeerMessage::Answer { id: 1, outcome: Outcome::done(), applied };
+        cluster.input(follower, Input::Peer { from: dc, message });
+        assert!(cluster.core(follower).is_catching_up());
+        cluster.change(dc, &property("new", 1));
+        cluster.deliver();
+        assert!(!cluster.core(follower).is_catching_up());
     }
 
     #[test]

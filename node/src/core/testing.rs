@@ -64,6 +64,8 @@ pub(super) struct Host {
     attributes: String,
     /// Nothing can be written any more.
     pub(super) disk_is_full: bool,
+    /// If set, writes do not finish. Holds their numbers.
+    pub(super) pending_writes: Option<Vec<u64>>,
     /// How many documents it has saved.
     pub(super) documents: usize,
 }
@@ -158,6 +160,7 @@ impl Cluster {
             decisions: String::new(),
             attributes: String::new(),
             disk_is_full: false,
+            pending_writes: None,
             documents: 0,
         };
         Self {
@@ -510,7 +513,10 @@ impl Cluster {
                     for record in records {
                         durable::apply(&mut self.host(id).disk, record).unwrap();
                     }
-                    own.push(Input::Persisted { seq, took_ms: 1 });
+                    match &mut self.host(id).pending_writes {
+                        Some(pending) => pending.push(seq),
+                        None => own.push(Input::Persisted { seq, took_ms: 1 }),
+                    }
                 }
                 Output::Work(job) => self.jobs.push((now.monotonic.0 + self.job_ms, id, life, job)),
                 Output::Executor(_) | Output::PingExecutor if self.hosts[&id].executor_hangs => {}

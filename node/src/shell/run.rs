@@ -234,6 +234,8 @@ impl Daemon {
             if !self.heartbeats_suspended {
                 self.heartbeats.alive();
             }
+            let (committed, now) = (self.core.store().committed(), tokio::time::Instant::now());
+            self.showing.note_log(now, committed, self.core.is_catching_up());
             if self.showing.is_due(self.began.elapsed()) {
                 self.showing.publish(self.core.document_parts());
             }

@@ -181,6 +181,7 @@ fn protobuf_messages() -> Vec<Vec<u8>> {
         Kind::Answer(Answer {
             id: 1,
             outcome: Some(tools::Outcome { code: 105, ..Default::default() }),
+            applied: 7,
         }),
         Kind::Attributes(ATTRIBUTES.into()),
     ];

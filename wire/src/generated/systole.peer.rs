@@ -48,6 +48,9 @@ pub mod message {
         pub id: u64,
         #[prost(message, optional, tag = "2")]
         pub outcome: ::core::option::Option<super::super::tools::Outcome>,
+        /// The index of the last log entry that the sender has applied. 0 from versions without this field.
+        #[prost(uint64, tag = "3")]
+        pub applied: u64,
     }
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct MayLeave {}

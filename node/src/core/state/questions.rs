@@ -22,6 +22,8 @@ pub(in crate::core) struct Questions {
     idle_waiters: Vec<(Asker, Monotonic)>,
     /// As DC: what other nodes were answered last.
     answered: VecDeque<(NodeId, u64, Outcome)>,
+    /// The index of the last log entry that the DC had applied when it last answered.
+    dc_applied: u64,
 }
 
 #[derive(Debug)]
@@ -40,7 +42,16 @@ impl Questions {
             last: salt,
             idle_waiters: Vec::new(),
             answered: VecDeque::new(),
+            dc_applied: 0,
         }
+    }
+
+    pub(in crate::core) fn note_dc_applied(&mut self, index: u64) {
+        self.dc_applied = index;
+    }
+
+    pub(in crate::core) fn dc_applied(&self) -> u64 {
+        self.dc_applied
     }
 
     /// Returns the number of the next question.
@@ -88,6 +99,7 @@ impl Questions {
     /// Another node decides, or none. Returns the tools whose questions cannot be asked again, since
     /// nobody knows what came of them. The others have the time left that remains to them.
     pub(in crate::core) fn dc_changed(&mut self, now: Monotonic) -> Vec<ToolId> {
+        self.dc_applied = 0;
         let lost = self.take(|asked| asked.until.is_none());
         for asked in self.forwarded.values_mut() {
             asked.what = wait_idle(asked.until.unwrap_or_default(), now);
