@@ -164,9 +164,9 @@ fn waits(world: &mut World) -> Told {
     let hangs = ["start of hangs on", "is under way for", "it is ended after 60 s"];
     for host in 0..3 {
         world.until_says(host, "pcs status", &hangs)?;
-        world.says(host, "pcs resource explain hangs", &hangs)?;
+        world.until_says(host, "pcs resource explain hangs", &hangs)?;
         let state = ["Resource: hangs, starting on ser", " since ", " more at most"];
-        world.says(host, "pcs resource explain hangs", &state)?;
+        world.until_says(host, "pcs resource explain hangs", &state)?;
     }
     Ok(())
 }
@@ -211,6 +211,16 @@ fn first_sentences(world: &mut World) -> Told {
     first("other", "is stopped: location constraints keep it off every node", &["location-other"])
 }
 
+/// Repeats a command on the first host until it prints this, and returns that output.
+fn shown(world: &World, line: &str, needle: &str) -> Told<String> {
+    let mut text = String::new();
+    world.until(0, line, &format!("`{needle}`"), |said| {
+        text.clone_from(&said.stdout);
+        text.contains(needle)
+    })?;
+    Ok(text)
+}
+
 fn on_a_terminal(world: &mut World) -> Told {
     world.does(2, "pcs cluster stop")?;
     world.until_says(0, "pcs status", &["stopped since"])?;
@@ -224,15 +234,13 @@ fn on_a_terminal(world: &mut World) -> Told {
     let said = world.does(0, &format!("printf nq | timeout 60 {monitor}"))?.stdout;
     want(said.contains(&format!("Node {}: online", world.name(0))), || said.clone())?;
     let watch = "script -qec 'stty cols 80 rows 12; timeout 3 pcs status --watch' /dev/null";
-    let said = world.run(0, &format!("timeout 60 {watch}"))?.stdout;
+    let said = shown(world, &format!("timeout 60 {watch}"), "WARNINGS")?;
     let has = |text: &str| said.contains(text);
     want(has("WARNINGS") && has("more lines; a taller window shows them"), || said.clone())?;
-    let taller =
-        world.run(0, &format!("timeout 60 {}", watch.replace("rows 12", "rows 40")))?.stdout;
-    want(taller.contains("Last Events:"), || taller.clone())?;
+    shown(world, &format!("timeout 60 {}", watch.replace("rows 12", "rows 40")), "Last Events:")?;
     let left = format!("{} ", world.name(2));
     let events =
-        world.run(0, "timeout 60 script -qec 'timeout 2 systole events' /dev/null")?.stdout;
+        shown(world, "timeout 60 script -qec 'timeout 2 systole events' /dev/null", &left)?;
     want(events.contains(&left) && !events.contains('{'), || events.clone())?;
     let piped = "systole events > /tmp/piped & for n in $(seq 300); do pcs node attribute ser1 tried=$n; \
                  grep -q tried /tmp/piped && break; sleep 0.1; done; kill $!; cat /tmp/piped";
@@ -270,6 +278,7 @@ fn not_fenced(world: &mut World) -> Told {
     world.does(0, "pcs resource create one ocf:test:journal")?;
     let home = world.started(0, "one")?;
     let (other, name) = (1 - home, world.name(home).to_owned());
+    world.started_on(other, "one", home)?;
     world.power.break_down(true)?;
     world.crash(home)?;
     let waits = format!("one waits until {name} is fenced");
@@ -305,13 +314,14 @@ fn plans(world: &mut World) -> Told {
     let home = world.started(0, "web")?;
     let (left, gone) = ((home + 1) % 3, (home + 2) % 3);
     let name = world.name(home).to_owned();
-    world.until_idle(0)?;
+    world.until_idle(left)?;
     let stop = format!("pcs cluster stop {name} --force --plan");
     let move_it = format!("Move web ({name} -> ");
     world.says(left, &stop, &[&move_it])?;
     world.says(left, &format!("pcs stonith fence {name} --plan"), &["web"])?;
     world.crash(gone)?;
     world.online(left, 2)?;
+    world.until_idle(left)?;
     let said =
         world.says(left, &stop, &["has no quorum: 1 of 3 votes, 2 are needed", "Stop web"])?;
     want(!said.stdout.contains("Move web"), || said.stdout.clone())?;
@@ -326,19 +336,28 @@ fn plans(world: &mut World) -> Told {
     world.started(left, "web")?;
     for host in 0..3 {
         let at = format!("pcs resource explain web --at '{then}'");
-        world.says(host, &at, &[" decided at ", "it is disabled", "pcs resource enable web"])?;
+        world.until_says(
+            host,
+            &at,
+            &[" decided at ", "it is disabled", "pcs resource enable web"],
+        )?;
     }
     let down = format!("pcs resource explain web --node-down {name}");
     world.says(left, &down, &[&format!("{name}: "), "offline"])?;
     let long_ago = "pcs resource explain web --at '2001-01-01 00:00:00'";
     world.refuses(left, long_ago, &["No node has kept"])?;
-    let checkpoints = world.does(left, "pcs config checkpoint --full")?.stdout;
-    let last = checkpoints.rsplit("date").next().unwrap_or_default();
-    want(last.contains("root with pcs on ") && last.contains("target-role"), || {
-        checkpoints.clone()
-    })?;
+    world.until(
+        left,
+        "pcs config checkpoint --full",
+        "the last change and its author",
+        |said| {
+            let last = said.stdout.rsplit("date").next().unwrap_or_default();
+            said.code == 0 && last.contains("root with pcs on ") && last.contains("target-role")
+        },
+    )?;
     let away = world.name(gone).to_owned();
     world.does(left, &format!("pcs cluster stop {away}"))?;
+    world.online(left, 2)?;
     world.does(left, &format!("pcs constraint location web prefers {away}"))?;
     world.until_idle(left)?;
     let up = format!("pcs resource explain web --node-up {away}");

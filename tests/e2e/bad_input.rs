@@ -207,7 +207,7 @@ fn torn_tail(world: &mut World) -> Told {
     world.cluster.reboot(2)?;
     world.online(0, 3)?;
     world.until_says(2, "cibadmin -Q --local", &["30min"])?;
-    want(world.log(2).contains("cut short by a crash"), || "the repair was not logged".to_owned())?;
+    world.wait("the repair to be logged", || Ok(world.log(2).contains("cut short by a crash")))?;
 
     // what was synced and cannot be read back is no torn tail: nothing is lost in silence
     world.does(2, "pcs cluster stop")?;

@@ -85,7 +85,9 @@ fn balance(world: &mut World) -> Told {
         )?;
     }
     answered_by(world, &["ser4"])?;
-    want(world.log(home).contains("server 172.25.0.3 is down"), || "the log is silent".into())?;
+    world.wait("a log line about the server", || {
+        Ok(world.log(home).contains("server 172.25.0.3 is down"))
+    })?;
     world.wait("an alert about the server", || {
         let told = |host| world.run(host, "grep -q '172.25.0.3.*down' /tmp/events");
         Ok(told(home)?.code == 0 || told(other)?.code == 0)

@@ -249,7 +249,9 @@ const PCS_HOSTS: &[Step] = &[
         &["Corosync configuration reloaded"],
     )
     .then(2, "grep 'is read again' /var/log/pacemaker/pacemaker.log", &["read again"]),
-    does(0, "/usr/sbin/pcs cluster stop ser3", &["ser3: Cluster stopped"]),
+    does(0, "/usr/sbin/pcs cluster stop ser3", &["ser3: Cluster stopped"])
+        .then(0, "pcs quorum status", &["Total votes:      2"])
+        .then(1, "pcs quorum status", &["Total votes:      2"]),
     refuses(0, "/usr/sbin/pcs cluster stop ser2", &["will cause a loss of the quorum"]),
     does(0, "/usr/sbin/pcs cluster stop --all", &["ser2: Cluster stopped"]),
     does(0, "/usr/sbin/pcs quorum update wait_for_all=1", &["ser2: Succeeded"]),

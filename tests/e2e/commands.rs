@@ -36,6 +36,7 @@ fn plans(world: &mut World) -> Told {
 
     // what would be done is said, and not done
     world.started_on(asker, "one", home)?;
+    world.until_idle(asker)?;
     let said = world.says(
         asker,
         &format!("pcs node standby {name} --plan"),
@@ -128,7 +129,7 @@ fn safe_and_relocate(world: &mut World) -> Told {
     let home = create(world, "db")?;
     create(world, "web")?;
     world.does(0, "pcs constraint colocation add web with db INFINITY")?;
-    world.until_idle(0)?;
+    world.until_idle(1)?;
     let refused = &["would have an effect on this resource: 'web'"];
     world.refuses(1, "pcs resource disable db --safe", refused)?;
     world.refuses(1, "pcs resource safe-disable db --brief", refused)?;
@@ -137,9 +138,10 @@ fn safe_and_relocate(world: &mut World) -> Told {
     want(said.stdout == "web\n", || format!("affected should be web only:\n{}", said.stdout))?;
     want(world.cluster.home_of(0, "db")?.is_some(), || "db was disabled".to_owned())?;
     world.does(1, "pcs resource disable web --safe --wait=60")?;
-    want(world.cluster.home_of(0, "web")?.is_none(), || "web still runs".to_owned())?;
+    want(world.cluster.home_of(1, "web")?.is_none(), || "web still runs".to_owned())?;
     world.does(1, "pcs resource safe-disable db --wait=60")?;
     world.does(1, "pcs resource enable db web --wait=60")?;
+    world.until_idle(0)?;
     world.started(0, "web")?;
 
     // stickiness keeps it where it is, relocation does not mind
@@ -150,6 +152,7 @@ fn safe_and_relocate(world: &mut World) -> Told {
     world.does(0, &format!("pcs constraint location db prefers {name}=50"))?;
     world.until_idle(0)?;
     want(world.started(0, "db")? == from, || "db did not stick".to_owned())?;
+    world.until_idle(2)?;
     world.says(
         2,
         "pcs resource relocate show",
@@ -162,7 +165,7 @@ fn safe_and_relocate(world: &mut World) -> Told {
     )?;
     want(world.started(0, "db")? == from, || "a dry run moved db".to_owned())?;
     world.says(2, "pcs resource relocate run", &[&format!("Relocating db to {name}")])?;
-    want(world.started(0, "db")? == target, || "db was not relocated".to_owned())?;
+    want(world.started(2, "db")? == target, || "db was not relocated".to_owned())?;
     let left = world.does(0, "pcs constraint --full")?;
     want(!left.stdout.contains("pcs-relocate"), || format!("left behind:\n{}", left.stdout))?;
     world.says(2, "pcs resource relocate run", &["Nothing to relocate"])?;

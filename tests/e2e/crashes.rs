@@ -38,6 +38,7 @@ fn half_a_pair(world: &mut World) -> Told {
         world.online(home, 2)?;
         world.until_silent(other, "pcs status", "UNSAFE")?;
         world.until_idle(other)?;
+        world.until_idle(home)?;
     }
     // not only who holds the resource, also who does not, leaves the other serving
     let home = world.started(0, "one")?;

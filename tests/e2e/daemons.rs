@@ -82,9 +82,8 @@ fn missing_daemon(world: &mut World) -> Told {
     world.wait("the resource to be recovered elsewhere", || {
         Ok(world.cluster.home_of(dc, &resource)?.is_some_and(|home| home != victim))
     })?;
-    want(world.log(dc).contains(&format!("{} is lost", world.name(victim))), || {
-        "the DC did not say that the node is lost".to_owned()
-    })?;
+    let lost = format!("{} is lost", world.name(victim));
+    world.wait("the DC to say that the node is lost", || Ok(world.log(dc).contains(&lost)))?;
     pause(Duration::from_secs(5).saturating_sub(began.elapsed()));
     for pid in &supervisors {
         kill(*pid, Signal::SIGCONT).map_err(std::io::Error::from)?;

@@ -3,7 +3,7 @@
 
 use std::process::Stdio;
 
-use crate::world::{Told, Trouble, World, want};
+use crate::world::{Told, World, want};
 
 pub(crate) const STORIES: &[(&str, fn() -> Told)] =
     &[("a_replicated_database_is_promoted_elsewhere_and_loses_no_row", || {
@@ -179,10 +179,7 @@ fn promoted(world: &World, number: usize) -> Told<usize> {
         "the database to have a primary",
         |said| said.stdout.trim() == "f",
     )?;
-    world
-        .cluster
-        .home_of(number, "vip-master")?
-        .ok_or_else(|| Trouble("the address is nowhere".to_owned()))
+    world.started(number, "vip-master")
 }
 
 /// Waits until this many standbys follow the primary, one of them so closely that it may take over.
@@ -224,6 +221,7 @@ fn lose_the_primary(world: &mut World, primary: usize, client: usize) -> Told {
     world.wait("rows to be written again", || Ok(promised(world)? > before + 20))?;
     world.does(client, "touch /run/enough")?;
     writer.wait()?;
+    world.moved(client, "vip-master", primary)?;
     let now = promoted(world, client)?;
     want(now != primary, || "the lost host is said to be the primary".to_owned())?;
     let promised = world.does(client, "sort -n /run/promised")?.stdout;

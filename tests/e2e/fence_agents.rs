@@ -50,7 +50,11 @@ fn outlives_daemon(world: &mut World) -> Told {
     world.host(0).kill("systole node")?;
     world.moved(1, "one", 2)?;
     world.until_silent(0, "ls /run/systole/fence-runs", ".call")?;
-    let runs: usize = (0..2).map(|host| world.log(host).matches("'reboot' is done").count()).sum();
+    let count = || -> usize {
+        (0..2).map(|host| world.log(host).matches("'reboot' is done").count()).sum()
+    };
+    world.wait("the end of the agent to be logged", || Ok(count() > 0))?;
+    let runs = count();
     let log = world.log(0);
     want(runs == 1 && log.contains("was started before this node daemon"), || {
         format!("{runs} runs:\n{log}")
@@ -63,7 +67,8 @@ fn coverage(world: &mut World) -> Told {
     world.does(0, &format!("cat >{file} <<'AGENT'\n{CLOUD_AGENT}AGENT\nchmod 755 {file}"))?;
     world.does(0, &format!("printf '4710,ser1\\n4711,ser2\\n' >{file}.list"))?;
     world.does(0, "pcs stonith create cloud fence_cloud && pcs stonith delete power")?;
-    world.says(0, "stonith_admin --list ser2", &["cloud"])?;
+    world.until_says(0, "stonith_admin --list ser2", &["cloud"])?;
+    world.until_silent(0, "stonith_admin --list ser3", "power")?;
     let doctor = world.refuses(0, "pcs cluster doctor", &["no fence device can fence ser3"])?;
     want(!doctor.stdout.contains("can fence ser2"), || doctor.stdout.clone())?;
     world.refuses(0, "pcs stonith fence ser3", &["no fence device is for ser3"])?;

@@ -65,6 +65,7 @@ fn removed_while_lost(world: &mut World) -> Told {
     world.does(0, "pcs resource create one ocf:test:journal")?;
     let home = world.started(0, "one")?;
     let (other, name) = ((home + 1) % 3, world.name(home).to_owned());
+    world.started_on(other, "one", home)?;
     world.power.break_down(true)?;
     world.host(home).cut(0)?;
     world.until_says(other, "pcs status", &["must be confirmed off"])?;
@@ -98,7 +99,11 @@ fn lost_node(world: &mut World) -> Told {
         let name = world.name(home).to_owned();
         world.crash(home)?;
         world.moved(observer, "one", home)?;
-        world.says(observer, "pcs stonith history", &[&format!("reboot of {name} successful")])?;
+        world.until_says(
+            observer,
+            "pcs stonith history",
+            &[&format!("reboot of {name} successful")],
+        )?;
         let status = world.does(observer, "pcs status")?;
         want(!status.stdout.contains("UNSAFE") && !status.stdout.contains("UNCLEAN"), || {
             format!("a fenced node is no risk:\n{}", status.stdout)
@@ -108,6 +113,8 @@ fn lost_node(world: &mut World) -> Told {
         world.cluster.reboot(home)?;
         world.online(observer, world.count())?;
         world.until_idle(observer)?;
+        // the next round asks this node where the resource runs
+        world.until_idle(0)?;
         world.never_twice()?;
     }
     Ok(())
@@ -122,6 +129,11 @@ fn one_of_sixteen(world: &mut World) -> Told {
     world.crash(home)?;
     world.moved(observer, "one", home)?;
     world.online(observer, 15)?;
+    world.until_says(
+        observer,
+        "pcs stonith history",
+        &[&format!("reboot of {name} successful")],
+    )?;
     let history = world.says(observer, "pcs stonith history", &[&name])?.stdout;
     let fenced = history.lines().filter(|line| line.contains("successful")).count();
     want(fenced == 1, || format!("others were fenced, too:\n{history}"))?;
@@ -161,7 +173,7 @@ fn confirmed_by_mistake(world: &mut World) -> Told {
     world.online(0, 3)?;
     world.until_says(1, "pcs status", &["ser3 was never off"])?;
     for history in ["pcs stonith history show ser3", "stonith_admin --history ser3 --verbose"] {
-        world.says(1, history, &["off of ser3 successful (wrong: ser3 was never off"])?;
+        world.until_says(1, history, &["off of ser3 successful (wrong: ser3 was never off"])?;
     }
     world.does(0, "pcs resource create one ocf:test:journal")?;
     world.does(0, "pcs constraint location one prefers ser3")?;
@@ -367,7 +379,7 @@ fn people(world: &mut World) -> Told {
         (0, "crm_mon -1 --fence-history", &["Fencing History:", "reboot of ser3 successful"]),
         (0, "crm_mon --output-as=xml", &["<fence_event action=\"reboot\" target=\"ser3\""]),
     ] {
-        world.says(node, line, words)?;
+        world.until_says(node, line, words)?;
     }
     world.cluster.reboot(2)?;
     world.online(0, 3)?;

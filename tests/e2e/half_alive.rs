@@ -30,7 +30,7 @@ fn left_running(world: &mut World) -> Told {
     world.until_says(0, "pcs property set maintenance-mode=false 2>&1", &["left one running"])?;
     world.does(0, "pcs resource refresh")?;
     world.until_idle(0)?;
-    world.says(1, "pcs resource explain one", &["left it running", REMEDY])?;
+    world.until_says(1, "pcs resource explain one", &["left it running", REMEDY])?;
     world.does(0, "pcs cluster start ser3 --wait=60")?;
     world.until_silent(0, "pcs status", "left one running")?;
     world.until_idle(0)?;
@@ -39,6 +39,8 @@ fn left_running(world: &mut World) -> Told {
 
     world.does(0, "pcs resource unmanage one")?;
     world.does(0, "pcs cluster stop ser3")?;
+    world.online(0, 2)?;
+    world.until_idle(0)?;
     world.says(0, "pcs resource manage one 2>&1", &["left one running"])?;
     world.crash(2)?;
     world.does(0, &format!("{REMEDY} --force"))?;

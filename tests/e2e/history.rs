@@ -10,24 +10,26 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] =
 fn away(world: &mut World) -> Told {
     world.does(0, "pcs resource create web ocf:heartbeat:Dummy")?;
     let home = world.started(0, "web")?;
-    world.says(home, "pcs status history", &["resource web added", "start web on"])?;
+    world.until_says(home, "pcs status history", &["resource web added", "start web on"])?;
     let other = (home + 1) % world.count();
     let gone = (home + 2) % world.count();
     let name = world.name(gone).to_owned();
     world.crash(gone)?;
     world.until_says(home, "pcs status history", &[&format!("{name} is lost")])?;
+    // it may have been the DC: a change made before there is a new one ends in doubt
+    world.online(other, 2)?;
     world.does(other, "pcs resource disable web")?;
     world.until_idle(other)?;
     world.cluster.reboot(gone)?;
     world.online(home, world.count())?;
     let changed = "web: target-role=Stopped";
     world.until_says(gone, "pcs status history web", &[changed, "stop of web", " with pcs: "])?;
-    world.says(gone, &format!("pcs status history {name}"), &["is lost"])?;
+    world.until_says(gone, &format!("pcs status history {name}"), &["is lost"])?;
     let said = world.does(gone, "pcs status history other")?;
     want(said.stdout.starts_with("Nothing is known"), || said.stdout.clone())?;
     let why =
         ["web is stopped: it is disabled", "pcs resource enable web", "How it came here", changed];
-    world.says(gone, "pcs resource explain web", &why)?;
+    world.until_says(gone, "pcs resource explain web", &why)?;
     world.refuses(gone, "pcs status history --from=soon", &["soon"])?;
     // and it is known when nothing runs any more
     world.does(0, "pcs cluster stop --all")?;

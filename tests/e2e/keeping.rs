@@ -24,17 +24,18 @@ fn backup(world: &mut World) -> Told {
     world.refuses(0, "pcs config backup /var/all", &["already exists, use --force"])?;
     world.does(0, "pcs resource delete kept")?;
     // one with it from before it was stopped to be deleted
-    let listed = world.says(0, "pcs config checkpoint", &["checkpoint "])?;
-    let numbers: Vec<&str> =
-        listed.stdout.lines().filter_map(|line| line.split([' ', ':']).nth(1)).collect();
     let mut former = None;
-    for number in numbers {
-        let shown = world.does(0, &format!("pcs config checkpoint view {number}"))?.stdout;
-        if shown.contains("Resource: kept") && !shown.contains("target-role") {
-            former = Some(number);
+    world.wait("a checkpoint that has the resource", || {
+        let listed = world.does(0, "pcs config checkpoint")?.stdout;
+        let lines = listed.lines().filter(|line| line.starts_with("checkpoint "));
+        for number in lines.filter_map(|line| line.split([' ', ':']).nth(1)) {
+            let shown = world.does(0, &format!("pcs config checkpoint view {number}"))?.stdout;
+            if shown.contains("Resource: kept") && !shown.contains("target-role") {
+                former = Some(number.to_owned());
+            }
         }
-    }
-    want(former.is_some(), || format!("no checkpoint has it:\n{}", listed.stdout))?;
+        Ok(former.is_some())
+    })?;
     let former = former.unwrap_or_default();
     world.says(0, &format!("pcs config checkpoint diff {former} live"), &["-   Resource: kept"])?;
     world.does(0, &format!("pcs config checkpoint restore {former}"))?;
@@ -58,7 +59,11 @@ fn backup(world: &mut World) -> Told {
     world.does(0, "pcs cluster start --all --wait")?;
     for number in 0..world.count() {
         world.online(number, world.count())?;
-        world.says(number, "pcs property config stonith-enabled", &["stonith-enabled=false"])?;
+        world.until_says(
+            number,
+            "pcs property config stonith-enabled",
+            &["stonith-enabled=false"],
+        )?;
         world.says(number, "pcs status", &["pacemaker: active/enabled"])?;
     }
     world.started(1, "kept")?;

@@ -59,10 +59,10 @@ fn move_over(world: &mut World) -> Told {
         }
     }
     world.cluster.start_all()?;
-    world.says(1, "pcs resource config", &["ruled"])?;
+    world.until_says(1, "pcs resource config", &["ruled"])?;
     world.does(1, "pcs property set maintenance-mode=false")?;
     world.until_idle(0)?;
-    world.says(0, "pcs resource failcount", &["failed", "ser1"])?;
+    world.until_says(0, "pcs resource failcount", &["failed", "ser1"])?;
     world.until_silent(0, "pcs property", "systole-move")
 }
 

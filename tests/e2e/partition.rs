@@ -29,7 +29,8 @@ fn group(world: &World) -> Told<usize> {
         world.does(0, &format!("pcs resource create {member} ocf:test:journal --group three"))?;
     }
     let home = world.started(0, "c")?;
-    world.until_idle(0)?;
+    // a node that is cut off later shows only what has reached it
+    (0..world.count()).try_for_each(|number| world.until_idle(number))?;
     Ok(home)
 }
 
@@ -63,14 +64,14 @@ fn cut_off(world: &mut World) -> Told {
     want(done == reverse, || format!("not stopped in reverse order: {done:?}"))?;
     // it answers, and says what it lacks
     world.until_says(home, "pcs status", &["WITHOUT quorum", "OFFLINE"])?;
-    world.says(home, "pcs status", &["Stopped"])?;
+    world.until_says(home, "pcs status", &["Stopped"])?;
     world.online(other, world.count() - 1)?;
     world.moved(other, "c", home)?;
     world.host(home).mend(0)?;
     world.online(other, world.count())?;
     world.online(home, world.count())?;
     world.until_idle(other)?;
-    world.says(home, "pcs status", &["partition with quorum", "three"])?;
+    world.until_says(home, "pcs status", &["partition with quorum", "three"])?;
     Ok(())
 }
 
@@ -101,6 +102,8 @@ fn changed_apart(world: &mut World) -> Told {
     world.online(0, 2)?;
     world.until_idle(0)?;
     for half in [0, 1] {
+        world.online(half, 2)?;
+        world.until_idle(half)?;
         let status = world.does(half, "pcs status")?;
         want(!status.stdout.contains("apart from each other"), || status.stdout.clone())?;
     }

@@ -104,7 +104,11 @@ fn fenced_through_the_disk(world: &mut World) -> Told {
     world.host(home).cut(0)?;
     world.moved(observer, "one", home)?;
     want(!world.host(home).is_up(), || format!("{name} was not ended"))?;
-    world.says(observer, "pcs stonith history", &[&format!("reboot of {name} successful")])?;
+    world.until_says(
+        observer,
+        "pcs stonith history",
+        &[&format!("reboot of {name} successful")],
+    )?;
     world.cluster.reboot(home)?;
     world.online(observer, 3)?;
     Ok(())
@@ -139,8 +143,7 @@ fn fenced_by_the_watchdog(world: &mut World) -> Told {
     world.host(home).cut(0)?;
     world.moved(observer, "one", home)?;
     world.journal.check_ended_before_start(&name, "one")?;
-    let history = world.does(observer, "pcs stonith history")?.both();
-    want(history.contains("watchdog"), || history)?;
+    world.until_says(observer, "pcs stonith history", &["watchdog"])?;
     world.cluster.reboot(home)?;
     world.online(observer, 3)?;
     // who goes before everything is stopped has not left in order

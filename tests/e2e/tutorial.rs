@@ -175,6 +175,7 @@ fn serve(world: &World) -> Told {
     world.until_idle(0)?;
     world.says(address, "ip -brief address show dev eth0", &["172.25.0.100/"])?;
     world.does(old, "/etc/init.d/webserver status")?;
+    world.until_idle(last)?;
     let said = world.says(
         last,
         "pcs status",
