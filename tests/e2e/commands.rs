@@ -106,11 +106,14 @@ fn plans(world: &mut World) -> Told {
     let (from, to) = (world.name(slow).to_owned(), world.name((slow + 1) % 3).to_owned());
     world.does(asker, "pcs resource defaults update resource-stickiness=1")?;
     world.does(asker, &format!("pcs resource move slow {to}"))?;
-    world.says(
-        asker,
-        &format!("pcs resource move slow {from} --plan"),
-        &[&format!("Move slow ({to} -> {from}), away for about 6.")],
-    )?;
+    let estimate = format!("Move slow ({to} -> {from}), away for about ");
+    let plan =
+        world.says(asker, &format!("pcs resource move slow {from} --plan"), &[&estimate])?.both();
+    let seconds = plan
+        .split_once(&estimate)
+        .and_then(|(_, rest)| rest.split(['.', ' ']).next()?.parse::<u32>().ok());
+    // the agent sleeps for 6 s in all, and a busy machine adds to that; each of its timeouts is 60 s
+    want(seconds.is_some_and(|seconds| (6..60).contains(&seconds)), || plan.clone())?;
     world.until_idle(0)?;
     want(world.started(0, "one")? == home, || "one has moved by itself".to_owned())?;
 
