@@ -215,6 +215,10 @@ impl NodeCore {
         }
         if let ExecutorCommand::Join { authority } = &command {
             if self.executor.has_served_alone() {
+                if from != self.settings.me && !self.links.contains(&from) {
+                    // The response would be lost, and a later one would not say that this node has served.
+                    return self.executor.announce();
+                }
                 self.send(from, PeerMessage::Reunion(ReunionMessage::ServedAlone), out);
             }
             self.executor.join(*authority, from);

@@ -128,6 +128,26 @@ fn at_a_reunion_each_resource_stays_where_it_ran_all_the_time() {
 }
 
 #[test]
+fn the_winner_of_a_reunion_learns_that_the_loser_has_served_even_if_its_link_comes_up_late() {
+    let (winner, loser) = (NodeId(1), NodeId(2));
+    let mut cluster = split_pair(&[(winner.0, 1)]);
+    take_starts_and_stops(&mut cluster);
+    cluster.held.clear();
+    cluster.view(&[winner, loser], true);
+    while !cluster.core(loser).executor.has_served_alone() {
+        assert!(cluster.deliver_one(), "the loser's log was not replaced");
+    }
+    cluster.input(loser, Input::PeerDown(winner));
+    cluster.held.insert((loser, winner));
+    let join = ExecutorCommand::Join { authority: cluster.host(winner).executor.highest };
+    cluster.input(loser, Input::Peer { from: winner, message: PeerMessage::Command(join) });
+    assert!(cluster.core(loser).executor.has_served_alone());
+    cluster.break_link(loser, winner);
+    cluster.run(10_000);
+    assert_eq!(take_starts_and_stops(&mut cluster), ["stop b n1", "stop a n2"]);
+}
+
+#[test]
 fn a_node_that_stood_still_stops_what_the_other_one_has_taken_over() {
     let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
     let (paused, other) = (cluster.home("a")[0], cluster.home("b")[0]);
