@@ -99,6 +99,14 @@ pub trait Cluster {
     /// When the cluster can't be asked or refuses.
     fn query(&mut self, section: Option<&str>) -> Result<Element, SourceError>;
 
+    /// Returns the document without waiting for this node's disk. It may lack the newest changes of the configuration.
+    ///
+    /// # Errors
+    /// When the cluster can't be asked or refuses.
+    fn query_at_once(&mut self) -> Result<Element, SourceError> {
+        self.query(None)
+    }
+
     /// Changes the document; returns when the change is committed.
     ///
     /// # Errors

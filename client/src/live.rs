@@ -474,6 +474,10 @@ impl Cluster for Live {
         self.ask(QueryRequest { section, ..QueryRequest::default() })
     }
 
+    fn query_at_once(&mut self) -> Result<Element, SourceError> {
+        self.ask(QueryRequest { at_once: true, ..QueryRequest::default() })
+    }
+
     fn change(&mut self, request: &Request) -> Result<(), SourceError> {
         accepted(&Self::change(self, to_wire(request))?)
     }

@@ -205,7 +205,12 @@ fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, A
         return Err(fail(ExitCode::Usage, "Command requires --name or --pattern argument"));
     }
     let mut source = CibSource::open().map_err(|error| not_connected(&error))?;
-    let document = source.query().map_err(|error| not_connected(&error))?;
+    let document = match (&mut source, section) {
+        // agents set transient attributes during operations, and a slow disk must not make those time out
+        (CibSource::Live(cluster), Section::Status) => cluster.query_at_once(),
+        (source, _) => source.query(),
+    };
+    let document = document.map_err(|error| not_connected(&error))?;
     let mut place = Place {
         section,
         node: None,

@@ -11,7 +11,7 @@ use crmd::core::{self as controller, Now};
 use membership::raft::Offer;
 use model::{ExitCode, NodeId, OperationName, ResourceId};
 
-use super::interface::Output;
+use super::interface::{LogProgress, Output};
 use super::message::{
     Action, Ask, Asker, Change, Outcome, PeerMessage, Target, ToolId, ToolRequest,
 };
@@ -361,14 +361,17 @@ impl NodeCore {
         self.send(to, PeerMessage::Answer { id, outcome, applied }, out);
     }
 
-    /// Returns true if this node knows of a committed change that its configuration does not have yet.
+    /// Returns how far this node's configuration is behind the log.
     ///
     /// A change is committed when a majority has it on disk, and the disk of this node may be slower.
-    pub fn is_catching_up(&self) -> bool {
+    pub fn log_progress(&self) -> LogProgress {
+        // the DC acknowledges a change after applying it, and a stopped log never catches up
+        let is_follower = self.duty() != Duty::Dc && self.log_stopped().is_none();
         let committed = self.consensus.committed_index().max(self.questions.dc_applied());
-        // the jobs of the DC are mostly changes that are not proposed yet
-        let is_applying = self.duty() != Duty::Dc && self.jobs.is_behind();
-        self.log_stopped().is_none() && (is_applying || committed > self.consensus.applied_index())
+        LogProgress {
+            committed: if is_follower { committed } else { 0 },
+            applied: (!self.jobs.is_behind()).then(|| self.consensus.applied_index()),
+        }
     }
 
     /// The link to a node is new: answers may have been lost with the old one.

@@ -181,7 +181,9 @@ impl NodeCore {
             }
             PeerMessage::Answer { id, outcome, applied } => {
                 if !self.leader_check_answered(now, id, &outcome) {
-                    self.questions.note_dc_applied(applied);
+                    if self.view.quorate && self.leadership.leader == Some(from) {
+                        self.questions.note_dc_applied(applied);
+                    }
                     // who hears that something is done looks for it here next
                     self.with_store(now, Waiting::Answer { id, outcome }, out);
                 }

@@ -20,6 +20,15 @@ use super::message::{Outcome, PeerMessage, ToolId, ToolRequest};
 use super::names::Nodelist;
 use super::work::{Job, JobDone};
 
+/// The position of a node's configuration in the log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LogProgress {
+    /// The last entry that a tool may have been told is committed.
+    pub committed: u64,
+    /// The last entry that the configuration includes, or `None` while a job works on it.
+    pub applied: Option<u64>,
+}
+
 /// What the document that tools see is made of. Two are equal while nothing was exchanged: the
 /// trees are compared by identity, which costs nothing.
 #[derive(Clone, Debug)]

@@ -44,7 +44,7 @@ mod wishes;
 mod without_quorum;
 pub mod work;
 
-pub use interface::{DocumentParts, Input, Output, Settings};
+pub use interface::{DocumentParts, Input, LogProgress, Output, Settings};
 pub use names::Nodelist;
 pub use node_core::NodeCore;
 pub(crate) use wishes::is_untouched;

@@ -179,24 +179,29 @@ mod tests {
         assert!(cluster.core(follower).store().committed().find_id("large").is_some());
     }
 
+    fn is_behind(cluster: &Cluster, node: model::NodeId) -> bool {
+        let progress = cluster.core(node).log_progress();
+        progress.applied < Some(progress.committed)
+    }
+
     #[test]
     fn a_node_with_a_slow_disk_knows_that_it_lacks_a_committed_change() {
         for asks_itself in [true, false] {
             let mut cluster = Cluster::new(3);
             let slow = cluster.follower();
-            assert!(!cluster.core(slow).is_catching_up());
+            assert!(!is_behind(&cluster, slow));
             cluster.host(slow).pending_writes = Some(Vec::new());
             let asker = if asks_itself { slow } else { cluster.dc() };
             let change = cluster.change(asker, &property("new", 1));
             cluster.deliver();
             let has_it = |c: &Cluster| c.core(slow).store().committed().find_id("new").is_some();
             assert_eq!(cluster.code(change), Some(ExitCode::Ok));
-            assert!(!has_it(&cluster) && cluster.core(slow).is_catching_up());
+            assert!(!has_it(&cluster) && is_behind(&cluster, slow));
 
             for seq in cluster.host(slow).pending_writes.take().unwrap() {
                 cluster.input(slow, Input::Persisted { seq, took_ms: 1 });
             }
-            assert!(has_it(&cluster) && !cluster.core(slow).is_catching_up());
+            assert!(has_it(&cluster) && !is_behind(&cluster, slow));
         }
     }
 
@@ -206,11 +211,14 @@ mod tests {
         let (dc, follower) = (cluster.dc(), cluster.follower());
         let applied = cluster.core(follower).consensus.applied_index() + 1;
         let message = PeerMessage::Answer { id: 1, outcome: Outcome::done(), applied };
+        let other = cluster.hosts.keys().copied().find(|node| ![dc, follower].contains(node));
+        cluster.input(follower, Input::Peer { from: other.unwrap(), message: message.clone() });
+        assert!(!is_behind(&cluster, follower), "only the leader can deliver entries");
         cluster.input(follower, Input::Peer { from: dc, message });
-        assert!(cluster.core(follower).is_catching_up());
+        assert!(is_behind(&cluster, follower));
         cluster.change(dc, &property("new", 1));
         cluster.deliver();
-        assert!(!cluster.core(follower).is_catching_up());
+        assert!(!is_behind(&cluster, follower));
     }
 
     #[test]

@@ -5,6 +5,7 @@ mod absent;
 mod alerts;
 mod beginning;
 mod birth;
+mod catch_up;
 mod conf;
 mod deleted_files;
 mod disk;

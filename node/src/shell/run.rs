@@ -234,8 +234,7 @@ impl Daemon {
             if !self.heartbeats_suspended {
                 self.heartbeats.alive();
             }
-            let (committed, now) = (self.core.store().committed(), tokio::time::Instant::now());
-            self.showing.note_log(now, committed, self.core.is_catching_up());
+            self.showing.note_log(self.core.log_progress());
             if self.showing.is_due(self.began.elapsed()) {
                 self.showing.publish(self.core.document_parts());
             }

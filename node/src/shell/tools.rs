@@ -247,7 +247,9 @@ impl Cluster for Tools {
     async fn query(&self, request: Request<QueryRequest>) -> Result<Response<Document>, Status> {
         let peer = LocalUser::of(request.extensions())?;
         let mut request = request.into_inner();
-        self.shown.caught_up().await;
+        if !request.at_once {
+            self.shown.caught_up.wait().await;
+        }
         let (caller, document) = self.admitted(peer, request.caller.take()).await?;
         let mut part = permit::readable(&caller, &document)?;
         if let Some(excerpt) = self.excerpt(&request, &document, part.as_ref()) {

@@ -19,6 +19,9 @@ pub struct QueryRequest {
     /// Only what explains this resource (pengine::excerpt); not together with any other part.
     #[prost(string, tag = "6")]
     pub about_resource: ::prost::alloc::string::String,
+    /// Do not wait for committed changes that this node has not written yet.
+    #[prost(bool, tag = "7")]
+    pub at_once: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Document {

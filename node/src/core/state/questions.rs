@@ -47,7 +47,7 @@ impl Questions {
     }
 
     pub(in crate::core) fn note_dc_applied(&mut self, index: u64) {
-        self.dc_applied = index;
+        self.dc_applied = self.dc_applied.max(index);
     }
 
     pub(in crate::core) fn dc_applied(&self) -> u64 {

@@ -1,0 +1,132 @@
+//! Delays queries until the published document has the changes that were committed before they arrived.
+//!
+//! A majority can commit a change before this node has it on disk. Without the delay, a command would not see the
+//! result of the command before it.
+
+use std::time::Duration;
+
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use crate::core::LogProgress;
+
+/// Time without progress after which queries get the older document, so that a node whose disk hangs still shows its
+/// status.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Copy, Debug)]
+struct Position {
+    /// The last log entry that is known to be committed.
+    committed: u64,
+    /// The last log entry that the published document includes.
+    published: u64,
+    /// The time of the last progress, or the time when the node fell behind.
+    since: Instant,
+}
+
+/// The position of the published document in the log. Owned by the loop.
+#[derive(Debug)]
+pub(super) struct CatchUp(watch::Sender<Position>);
+
+/// A handle with which queries wait.
+#[derive(Clone, Debug)]
+pub(super) struct CaughtUp(watch::Receiver<Position>);
+
+impl CatchUp {
+    pub(super) fn new(now: Instant) -> (Self, CaughtUp) {
+        let (sender, receiver) =
+            watch::channel(Position { committed: 0, published: 0, since: now });
+        (Self(sender), CaughtUp(receiver))
+    }
+
+    /// Records the committed entry. Call this before a tool is told that its change is done.
+    pub(super) fn committed(&self, now: Instant, progress: LogProgress) {
+        self.0.send_if_modified(|position| {
+            if position.published >= position.committed {
+                position.since = now;
+            }
+            std::mem::replace(&mut position.committed, progress.committed) != progress.committed
+        });
+    }
+
+    /// Returns true if the configuration has entries that the published document lacks.
+    pub(super) fn has_unpublished(&self, progress: LogProgress) -> bool {
+        progress.applied.is_some_and(|applied| applied != self.0.borrow().published)
+    }
+
+    /// Releases the queries that waited for the document that was just published.
+    pub(super) fn published(&self, now: Instant, progress: LogProgress) {
+        if let Some(applied) = progress.applied.filter(|_| self.has_unpublished(progress)) {
+            self.0.send_modify(|position| (position.published, position.since) = (applied, now));
+        }
+    }
+}
+
+impl CaughtUp {
+    /// Waits until the document has the entries that are committed now, for at most [`TIMEOUT`].
+    pub(super) async fn wait(&self) {
+        let mut position = self.0.clone();
+        let Position { committed, since, .. } = *position.borrow();
+        // the committed index goes down when the log is replaced
+        let reached = position.wait_for(|now| now.published >= committed.min(now.committed));
+        if tokio::time::timeout_at(since + TIMEOUT, reached).await.is_err() {
+            tracing::debug!("a query gets a configuration that lacks committed changes");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::pin::{Pin, pin};
+    use std::task::{Context, Waker};
+
+    use super::*;
+
+    fn is_ready(future: Pin<&mut impl Future>) -> bool {
+        future.poll(&mut Context::from_waker(Waker::noop())).is_ready()
+    }
+
+    fn advance(catch_up: &CatchUp, now: Instant, committed: u64, applied: Option<u64>) {
+        let progress = LogProgress { committed, applied };
+        catch_up.committed(now, progress);
+        catch_up.published(now, progress);
+    }
+
+    #[tokio::test]
+    async fn a_query_waits_only_for_changes_that_were_committed_before_it() {
+        let now = Instant::now();
+        let (catch_up, caught_up) = CatchUp::new(now);
+        assert!(is_ready(pin!(caught_up.wait())));
+        advance(&catch_up, now, 2, Some(1));
+        let mut query = pin!(caught_up.wait());
+        assert!(!is_ready(query.as_mut()));
+        advance(&catch_up, now, 3, None);
+        assert!(!is_ready(query.as_mut()));
+        advance(&catch_up, now, 4, Some(2));
+        assert!(is_ready(query));
+    }
+
+    #[tokio::test]
+    async fn a_query_does_not_wait_for_a_log_that_was_replaced() {
+        let now = Instant::now();
+        let (catch_up, caught_up) = CatchUp::new(now);
+        advance(&catch_up, now, 9, Some(8));
+        let mut query = pin!(caught_up.wait());
+        assert!(!is_ready(query.as_mut()));
+        advance(&catch_up, now, 2, Some(2));
+        assert!(is_ready(query));
+    }
+
+    #[tokio::test]
+    async fn the_timeout_counts_from_the_last_progress() {
+        let now = Instant::now();
+        let (catch_up, caught_up) = CatchUp::new(now - 3 * TIMEOUT);
+        let since = || caught_up.0.borrow().since;
+        advance(&catch_up, now - TIMEOUT, 1, Some(0));
+        advance(&catch_up, now, 2, Some(0));
+        assert_eq!(since(), now - TIMEOUT);
+        caught_up.wait().await;
+        advance(&catch_up, now, 2, Some(1));
+        assert_eq!(since(), now);
+    }
+}
