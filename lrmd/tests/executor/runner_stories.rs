@@ -188,8 +188,10 @@ fn the_process_that_forks_runners_ends_when_none_is_needed_and_comes_back() {
 
 fn an_agent_inherits_no_file_and_no_signal_mask() {
     let node = Node::new();
-    let looks = "for file in /proc/$$/fd/*; do readlink $file; done > $DIR/files; \
-                 grep -E 'Sig(Blk|Ign)' /proc/$$/status > $DIR/signals";
+    // The shell changes its mask when it starts a program, so it reads the mask first and with built-in commands.
+    let looks = "while read -r line; do case $line in SigBlk*|SigIgn*) echo \"$line\";; esac; \
+                 done < /proc/$$/status > $DIR/signals; \
+                 for file in /proc/$$/fd/*; do readlink $file; done > $DIR/files; exit 0";
     node.agent("Looks", &format!("[ $1 = start ] || exit 3; {looks}"));
     assert_eq!(node.daemon().run(op("ocf:test:Looks", "a", "start")).rc, 0);
     let read = |name| std::fs::read_to_string(node.path(name)).unwrap();
@@ -205,6 +207,7 @@ fn an_agent_inherits_no_file_and_no_signal_mask() {
     assert!(!new.iter().any(|file| file.starts_with("socket:")), "{files}");
     // of the 31 usual signals; the C library keeps the next two to itself
     let signals = read("signals");
+    assert_eq!(signals.lines().count(), 2, "{signals}");
     for line in signals.lines() {
         let mask = u64::from_str_radix(line.split('\t').next_back().unwrap(), 16).unwrap();
         assert_eq!(mask & 0x7fff_ffff, 0, "{signals}");
