@@ -361,7 +361,7 @@ impl NodeCore {
         self.send(to, PeerMessage::Answer { id, outcome, applied }, out);
     }
 
-    /// Returns how far this node's configuration is behind the log.
+    /// Returns the log entry that queries must wait for, and the one that the configuration has reached.
     ///
     /// A change is committed when a majority has it on disk, and the disk of this node may be slower.
     pub fn log_progress(&self) -> LogProgress {

@@ -23,7 +23,7 @@ use super::work::{Job, JobDone};
 /// The position of a node's configuration in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogProgress {
-    /// The last entry that a tool may have been told is committed.
+    /// The last entry that is known to be committed, or 0 if queries on this node need not wait.
     pub committed: u64,
     /// The last entry that the configuration includes, or `None` while a job works on it.
     pub applied: Option<u64>,

@@ -22,7 +22,7 @@ pub(in crate::core) struct Questions {
     idle_waiters: Vec<(Asker, Monotonic)>,
     /// As DC: what other nodes were answered last.
     answered: VecDeque<(NodeId, u64, Outcome)>,
-    /// The index of the last log entry that the DC had applied when it last answered.
+    /// The highest log index that the current DC has reported as applied in a response.
     dc_applied: u64,
 }
 
