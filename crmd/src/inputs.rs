@@ -127,8 +127,10 @@ impl Inputs {
     }
 
     fn write(&self, path: &Path, bytes: &[u8]) -> Result<(), InputError> {
-        files::replace(path, bytes, exec::group_access::inherited(path, Keeping::INPUT))
-            .map_err(|source| self.error("write", path, source))
+        exec::group_access::create(path, Keeping::INPUT, |keeping| {
+            files::replace(path, bytes, keeping)
+        })
+        .map_err(|source| self.error("write", path, source))
     }
 
     #[allow(clippy::unused_self, reason = "reads as a method where it is used")]

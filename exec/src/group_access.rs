@@ -19,8 +19,31 @@ fn is_closed(directory: &Path) -> bool {
     fs::metadata(directory).is_ok_and(|about| about.permissions().mode() & 0o777 == OWNER_BITS)
 }
 
+/// Creates a file with the permissions that its directory allows.
+///
+/// [`apply`] misses a file that appears while it runs, so the permissions are checked again afterwards.
+///
+/// # Errors
+/// `create` fails, or the file system refuses.
+pub fn create<T>(
+    file: &Path,
+    keeping: Keeping,
+    create: impl FnOnce(Keeping) -> std::io::Result<T>,
+) -> std::io::Result<T> {
+    let mut used = inherited(file, keeping);
+    let created = create(used)?;
+    loop {
+        let wanted = inherited(file, keeping);
+        if wanted.mode == used.mode {
+            return Ok(created);
+        }
+        files::correct(file, wanted.mode, wanted.owner)?;
+        used = wanted;
+    }
+}
+
 /// Returns the permissions for a new file: in a closed directory, only its owner has any.
-pub fn inherited(file: &Path, keeping: Keeping) -> Keeping {
+fn inherited(file: &Path, keeping: Keeping) -> Keeping {
     let mode =
         if file.parent().is_some_and(is_closed) { keeping.mode & OWNER_BITS } else { keeping.mode };
     Keeping { mode, ..keeping }
@@ -78,5 +101,22 @@ mod tests {
         let elsewhere = [("PCMK_logfile".to_owned(), "/var/log/ha.log".to_owned())];
         apply(&paths, &Settings::read(&paths, elsewhere), true);
         assert_eq!(mode(&other_log), 0o600);
+    }
+
+    #[test]
+    fn a_file_follows_a_change_that_happens_while_it_is_written() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        let settings = Settings::read(&paths, []);
+        fs::create_dir_all(paths.pengine_dir()).unwrap();
+        for (has_access_lists, expected) in [(true, 0o600), (false, 0o640)] {
+            let input = paths.pengine_dir().join(format!("pe-input-{expected}.bz2"));
+            create(&input, Keeping::INPUT, |keeping| {
+                apply(&paths, &settings, has_access_lists);
+                files::replace(&input, b"x", keeping)
+            })
+            .unwrap();
+            assert_eq!(fs::metadata(&input).unwrap().permissions().mode() & 0o777, expected);
+        }
     }
 }

@@ -25,13 +25,14 @@ pub fn open(path: &Path, keeping: Keeping) -> io::Result<File> {
     let directory = path.parent().unwrap_or(Path::new("/"));
     let shared = keeping.mode & 0o070 != 0;
     files::make_directory(directory, if shared { 0o770 } else { 0o700 }, keeping.owner)?;
-    let keeping = crate::group_access::inherited(path, keeping);
-    let is_new = fs::symlink_metadata(path).is_err();
-    let file = OpenOptions::new().append(true).create(true).mode(keeping.mode).open(path)?;
-    if is_new {
-        files::correct(path, keeping.mode, keeping.owner)?;
-    }
-    Ok(file)
+    crate::group_access::create(path, keeping, |keeping| {
+        let is_new = fs::symlink_metadata(path).is_err();
+        let file = OpenOptions::new().append(true).create(true).mode(keeping.mode).open(path)?;
+        if is_new {
+            files::correct(path, keeping.mode, keeping.owner)?;
+        }
+        Ok(file)
+    })
 }
 
 /// Returns the paths of a log and of its rotated files, the newest first.
