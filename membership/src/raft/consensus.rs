@@ -156,6 +156,8 @@ pub struct Consensus {
     pub(super) in_flight: VecDeque<InFlight>,
     /// Until when the disk may be busy with a large document: it is not judged meanwhile.
     pub(super) disk_busy_until: Monotonic,
+    /// When a heartbeat response was last sent ahead of the disk.
+    pub(super) responded_while_busy: Monotonic,
     /// A word to campaign at once, which waits for the disk: raft must not come to lead with entries
     /// that are not on it, as a sole voter would.
     pub(super) urged: Option<eraftpb::Message>,
@@ -241,6 +243,7 @@ impl Consensus {
             seq: 0,
             in_flight: VecDeque::new(),
             disk_busy_until: Monotonic(0),
+            responded_while_busy: Monotonic(0),
             urged: None,
             undelivered: Vec::new(),
             snapshots_sent: BTreeMap::new(),

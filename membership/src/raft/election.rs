@@ -291,8 +291,8 @@ impl Consensus {
         self.disk_busy_until = self.disk_busy_until.max(self.now) + ms;
     }
 
-    /// Raft counts who answered within a token, and a follower answers nothing, not even heartbeats,
-    /// before what it was sent is on its disk. The view says who is lost.
+    /// Raft counts who answered within a token, but a follower with a busy disk answers less often. The
+    /// view says who is lost.
     pub(super) fn be_patient_with_peers(&mut self) {
         let now = self.now;
         let Some(raw) = &mut self.raw else { return };

@@ -13,6 +13,9 @@ use super::record::{Context, Record, Snapshot};
 
 /// Batches that may wait for the disk; beyond it raft waits too, and takes no more memory.
 const IN_FLIGHT_MAX: usize = 128;
+/// Milliseconds between two heartbeat responses of a follower whose disk is busy. Each response may
+/// make the leader send its entries again, so not every heartbeat gets one.
+const BUSY_RESPONSE_MS: u64 = 500;
 
 impl Consensus {
     /// Hands a batch to the disk and returns its number.
@@ -33,7 +36,7 @@ impl Consensus {
             let Some(raw) = self.raw.as_mut().filter(|raw| raw.has_ready()) else { return };
             let mut ready = raw.ready();
             let messages = ready.take_messages();
-            let after_disk = ready.take_persisted_messages();
+            let mut after_disk = ready.take_persisted_messages();
             let committed = ready.take_committed_entries();
             let confirmed = ready.take_read_states();
             let (number, must_sync) = (ready.number(), ready.must_sync());
@@ -72,6 +75,7 @@ impl Consensus {
             for message in messages {
                 self.send_raft(message, out);
             }
+            self.respond_while_disk_is_busy(&mut after_disk, out);
             // What waits for nothing but earlier batches waits with the last of them.
             if let Some(last) = self.in_flight.back_mut() {
                 last.number = number;
@@ -88,6 +92,27 @@ impl Consensus {
                 self.confirmed(&state.request_ctx, out);
             }
             self.apply(&committed, out);
+        }
+    }
+
+    /// Sends a heartbeat response without waiting for a slow disk, so that the leader does not step down.
+    ///
+    /// Unlike a vote or an acknowledged entry, this response promises nothing that a crash could undo.
+    fn respond_while_disk_is_busy(
+        &mut self,
+        messages: &mut Vec<eraftpb::Message>,
+        out: &mut Vec<Effect>,
+    ) {
+        let Some(oldest) = self.in_flight.front() else { return };
+        if self.now.since(oldest.since.max(self.responded_while_busy)) < BUSY_RESPONSE_MS {
+            return;
+        }
+        let is_response = |message: &eraftpb::Message| {
+            message.get_msg_type() == eraftpb::MessageType::MsgHeartbeatResponse
+        };
+        if let Some(index) = messages.iter().rposition(is_response) {
+            self.responded_while_busy = self.now;
+            self.send_raft(messages.remove(index), out);
         }
     }
 

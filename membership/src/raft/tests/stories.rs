@@ -449,17 +449,21 @@ fn a_large_state_may_take_its_time_and_so_may_what_is_written_after_it() {
 }
 
 #[test]
-fn followers_that_write_much_may_be_silent_and_the_leader_stays() {
-    let mut world = whole(3);
-    let term = world.core(0).authority();
-    for follower in 1..3 {
-        keep_disk_busy(&mut world, follower, 2_000);
+fn the_leader_stays_while_its_followers_wait_for_their_disks() {
+    for took in [2_000, 8_000] {
+        let mut world = whole(3);
+        let term = world.core(0).authority();
+        for follower in 1..3 {
+            keep_disk_busy(&mut world, follower, took);
+        }
+        let write = world.write(0);
+        world.run(took - 100);
+        assert!(world.nodes[0].state.is_empty(), "committed before a follower has written it");
+        world.run(600);
+        assert_eq!(world.leader(), Some(0), "{took} ms");
+        assert_eq!(world.core(0).authority(), term, "{took} ms");
+        assert_eq!(world.nodes[2].state, [write]);
     }
-    let write = world.write(0);
-    world.run(2_500);
-    assert_eq!(world.leader(), Some(0));
-    assert_eq!(world.core(0).authority(), term);
-    assert_eq!(world.nodes[2].state, [write]);
 }
 
 #[test]
