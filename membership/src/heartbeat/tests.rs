@@ -62,13 +62,16 @@ fn start_with(conf: &Conf, id: u32, life: u64, key: u8, hangs: bool) -> Node {
     let key = AuthKey::new(&[key; 64], "my").unwrap();
     let config = Config { identity, conf: conf.clone(), key, host_name: "host".into() };
     let handle = Arc::new(spawn(config, move |notice| drop(tell.send(notice))).unwrap());
+    // A controller that hangs in its first millisecond counts as still starting, and gets a minute.
+    let mut rounds_before_hang: u32 = if hangs { 0 } else { 2 };
     let hangs = Arc::new(AtomicBool::new(hangs));
     // its controller, which goes round however long the test looks elsewhere
     let (controlled, hung) = (Arc::downgrade(&handle), Arc::clone(&hangs));
     std::thread::spawn(move || {
         let (_never, pause) = channel::<()>();
         while let Some(handle) = controlled.upgrade() {
-            if !hung.load(Ordering::Relaxed) {
+            if rounds_before_hang > 0 || !hung.load(Ordering::Relaxed) {
+                rounds_before_hang = rounds_before_hang.saturating_sub(1);
                 handle.alive();
             }
             drop(handle);
