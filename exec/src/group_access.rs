@@ -43,7 +43,7 @@ pub fn create<T>(
 }
 
 /// Returns the permissions for a new file: in a closed directory, only its owner has any.
-fn inherited(file: &Path, keeping: Keeping) -> Keeping {
+pub(crate) fn inherited(file: &Path, keeping: Keeping) -> Keeping {
     let mode =
         if file.parent().is_some_and(is_closed) { keeping.mode & OWNER_BITS } else { keeping.mode };
     Keeping { mode, ..keeping }

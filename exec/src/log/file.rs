@@ -25,12 +25,15 @@ pub fn open(path: &Path, keeping: Keeping) -> io::Result<File> {
     let directory = path.parent().unwrap_or(Path::new("/"));
     let shared = keeping.mode & 0o070 != 0;
     files::make_directory(directory, if shared { 0o770 } else { 0o700 }, keeping.owner)?;
+    let open = |keeping: Keeping| {
+        OpenOptions::new().append(true).create(true).mode(keeping.mode).open(path)
+    };
+    if fs::symlink_metadata(path).is_ok() {
+        return open(crate::group_access::inherited(path, keeping));
+    }
     crate::group_access::create(path, keeping, |keeping| {
-        let is_new = fs::symlink_metadata(path).is_err();
-        let file = OpenOptions::new().append(true).create(true).mode(keeping.mode).open(path)?;
-        if is_new {
-            files::correct(path, keeping.mode, keeping.owner)?;
-        }
+        let file = open(keeping)?;
+        files::correct(path, keeping.mode, keeping.owner)?;
         Ok(file)
     })
 }

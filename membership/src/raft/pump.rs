@@ -16,6 +16,9 @@ const IN_FLIGHT_MAX: usize = 128;
 /// Milliseconds between two heartbeat responses of a follower whose disk is busy. Each response may
 /// make the leader send its entries again, so not every heartbeat gets one.
 const BUSY_RESPONSE_MS: u64 = 500;
+/// A disk that needs longer for one write counts as hung, and its node stops responding. If a majority
+/// does so, the leader steps down, which ends all changes that wait for a commit.
+const DISK_HUNG_MS: u64 = 15_000;
 
 impl Consensus {
     /// Hands a batch to the disk and returns its number.
@@ -104,7 +107,9 @@ impl Consensus {
         out: &mut Vec<Effect>,
     ) {
         let Some(oldest) = self.in_flight.front() else { return };
-        if self.now.since(oldest.since.max(self.responded_while_busy)) < BUSY_RESPONSE_MS {
+        let is_due =
+            self.now.since(oldest.since.max(self.responded_while_busy)) >= BUSY_RESPONSE_MS;
+        if !is_due || self.now.since(oldest.since) > DISK_HUNG_MS {
             return;
         }
         let is_response = |message: &eraftpb::Message| {

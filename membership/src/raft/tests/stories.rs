@@ -449,6 +449,20 @@ fn a_large_state_may_take_its_time_and_so_may_what_is_written_after_it() {
 }
 
 #[test]
+fn the_leader_steps_down_when_the_disks_of_its_followers_hang() {
+    for nodes in [2, 3] {
+        let mut world = whole(nodes);
+        for follower in 1..nodes as usize {
+            keep_disk_busy(&mut world, follower, 600_000);
+        }
+        world.write(0);
+        world.run(20_000);
+        assert_eq!(world.leader(), None, "{nodes} nodes");
+        assert!(world.core(0).proposals.is_empty(), "the write is still unanswered");
+    }
+}
+
+#[test]
 fn the_leader_stays_while_its_followers_wait_for_their_disks() {
     for took in [2_000, 8_000] {
         let mut world = whole(3);
