@@ -120,7 +120,7 @@ impl Config {
                     self.instances.push(instances::read(&block, file.node.as_deref(), plan));
                 }
                 Some("virtual_server") => {
-                    for server in servers::read(&block, &groups, plan) {
+                    for server in servers::read(&block, &groups, None, plan) {
                         self.server(server, plan);
                     }
                 }

@@ -3,7 +3,6 @@
 use std::net::Ipv4Addr;
 
 use super::blocks::Entry;
-use super::instances::notify;
 use super::keys::meant;
 use crate::balancer::{Check, Server, VirtualServer};
 use crate::plan::{Kind, Place, Plan};
@@ -49,7 +48,7 @@ impl Timers {
 }
 
 /// Returns the virtual servers of a block: one for each address of a group.
-pub(super) fn read(block: &Entry, groups: &[&Entry], plan: &mut Plan) -> Vec<VirtualServer> {
+pub(super) fn read(block: &Entry, groups: &[&Entry], _script_user: Option<&str>, plan: &mut Plan) -> Vec<VirtualServer> {
     let mut server = VirtualServer { place: block.place.clone(), ..VirtualServer::default() };
     let mut timers = Timers::default();
     let entries = meant(block, plan);
@@ -238,7 +237,6 @@ fn real_server(
             "alpha" => server.set("alpha", "yes"),
             "virtualhost" => site = Some(entry.value().to_owned()),
             key if key.ends_with("_CHECK") || key.ends_with("_GET") => checks.push(entry),
-            key if key.starts_with("notify") => notify(key, &entry.place, plan),
             "smtp_alert" => {}
             key => plan.say(Kind::Left, &entry.place, format!("{key}: has no counterpart")),
         }
