@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::io::{self, Write as _};
 use std::process::{Command, Stdio};
+use std::str::FromStr;
 use std::time::Duration;
 
 use model::OcfCode;
@@ -54,6 +55,45 @@ impl Call {
         Some(value.as_str()).filter(|value| !value.is_empty())
     }
 
+    /// Returns this node's value of a parameter that can differ between nodes: `@NODE=VALUE @NODE="VALUE"`.
+    pub(crate) fn node_parameter(&self, name: &str) -> Result<Option<String>, Failure> {
+        let Some(text) = self.parameter(name) else { return Ok(None) };
+        if !text.starts_with('@') {
+            return Ok(Some(text.to_owned()));
+        }
+        let node = self.node();
+        let mut own = None;
+        for word in split_words(name, text)? {
+            let Some((owner, value)) = word.strip_prefix('@').and_then(|word| word.split_once('='))
+            else {
+                let reason = format!("parameter {name}: write each value as @NODE=\"VALUE\"");
+                return fail(OcfCode::NotConfigured, reason);
+            };
+            if owner == node && !value.is_empty() {
+                own = Some(value.to_owned());
+            }
+        }
+        Ok(own)
+    }
+
+    /// Returns the words of [`Self::node_parameter`]. Quotes work as in a shell, and nothing is expanded.
+    pub(crate) fn node_words(&self, name: &str) -> Result<Vec<String>, Failure> {
+        split_words(name, &self.node_parameter(name)?.unwrap_or_default())
+    }
+
+    /// Returns [`Self::node_parameter`] as a number.
+    pub(crate) fn node_number<T: FromStr>(&self, name: &str, default: T) -> Result<T, Failure> {
+        let Some(text) = self.node_parameter(name)? else { return Ok(default) };
+        text.parse().or_else(|_| {
+            fail(OcfCode::NotConfigured, format!("parameter {name}={text} is not a valid number"))
+        })
+    }
+
+    /// Tells whether [`Self::node_parameter`] is one of OCF's words for yes.
+    pub(crate) fn node_flag(&self, name: &str) -> Result<bool, Failure> {
+        Ok(self.node_parameter(name)?.is_some_and(|value| is_yes(&value)))
+    }
+
     /// Returns a meta attribute.
     pub(crate) fn meta(&self, name: &str) -> Option<&str> {
         self.parameter(&format!("CRM_meta_{name}"))
@@ -71,14 +111,17 @@ impl Call {
 
     /// Tells whether a parameter is set to one of OCF's words for yes.
     pub(crate) fn is_true(&self, name: &str) -> bool {
-        self.parameter(name).is_some_and(|value| {
-            matches!(value.to_ascii_lowercase().as_str(), "yes" | "true" | "1" | "on" | "ja")
-        })
+        self.parameter(name).is_some_and(is_yes)
     }
 
     /// Returns the resource's id.
     pub(crate) fn instance(&self) -> &str {
         self.environment.get("OCF_RESOURCE_INSTANCE").map_or("default", String::as_str)
+    }
+
+    /// Returns the resource's id without the number of a clone instance.
+    pub(crate) fn resource(&self) -> &str {
+        self.instance().split(':').next().unwrap_or_default()
     }
 
     /// Returns the node's name as the cluster knows it.
@@ -145,6 +188,17 @@ impl Call {
     }
 }
 
+fn is_yes(value: &str) -> bool {
+    matches!(value.to_ascii_lowercase().as_str(), "yes" | "true" | "1" | "on" | "ja")
+}
+
+fn split_words(parameter: &str, text: &str) -> Result<Vec<String>, Failure> {
+    match shlex::split(text) {
+        Some(words) => Ok(words),
+        None => fail(OcfCode::NotConfigured, format!("parameter {parameter} has an open quote")),
+    }
+}
+
 fn no_updater() -> String {
     "attrd_updater cannot be run".to_owned()
 }
@@ -174,6 +228,21 @@ pub(crate) fn sleep(time: Duration) {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::Call;
+
+    #[test]
+    fn a_parameter_can_differ_between_nodes() {
+        let own = |node, value| {
+            call("x", "start", &[("CRM_meta_on_node", node), ("p", value)]).node_words("p").ok()
+        };
+        let words = |words: &[&str]| Some(words.iter().map(ToString::to_string).collect());
+        let value = r#"@n1=one @n2="run \"a b\" \$c""#;
+        assert_eq!(own("n1", value), words(&["one"]));
+        assert_eq!(own("n2", value), words(&["run", "a b", "$c"]));
+        assert_eq!(own("n3", value), words(&[]));
+        assert_eq!(own("n3", "run @n1=x"), words(&["run", "@n1=x"]));
+        assert_eq!(own("n1", "@n1=a b"), None);
+        assert_eq!(own("n1", "'a"), None);
+    }
 
     /// A call with parameters, as tests make them.
     pub(crate) fn call(kind: &str, action: &str, parameters: &[(&str, &str)]) -> Call {

@@ -1,24 +1,38 @@
-//! `check`: runs a command, and keeps as a node attribute whether it ended well.
+//! `check`: tests a command, a link or a process, and keeps the result as a node attribute.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
 
 use model::OcfCode;
-use nix::unistd::User;
+use nix::ifaddrs::getifaddrs;
+use nix::net::if_::InterfaceFlags;
 
 use crate::call::{Call, Failure, fail, note, tried};
+use crate::child;
+use crate::processes::{self, Comparison};
 use crate::state::State;
+
+const STATE_PREFIX: &str = "/run/systole-check";
+
+/// Tells whether the check with this id runs on this node and passes.
+pub(crate) fn passes(id: &str) -> bool {
+    Memory::read(&State::at(format!("{STATE_PREFIX}-{id}")).read()).is_good
+}
 
 /// ocf:systole:check.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
-    let state = State::of(call, "state", "/run/systole-check", "");
+    let state = State::of(call, "state", STATE_PREFIX, "");
     match call.action.as_str() {
         "start" => {
             state.check()?;
             let is_good = run(call)?;
-            publish(call, is_good)?;
-            state.write(&Memory { is_good, others: 0 }.text())?;
-            Ok(OcfCode::Ok)
+            let first = if call.node_flag("init_fail")? {
+                Memory { is_good: false, others: 0 }.with(is_good, needed(call)?)
+            } else {
+                Memory { is_good, others: 0 }
+            };
+            record(call, &state, first)
         }
         "stop" => {
             state.remove()?;
@@ -28,17 +42,13 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "monitor" | "status" if !state.exists() => Ok(OcfCode::NotRunning),
         "monitor" | "status" => {
             let before = Memory::read(&state.read());
-            let needed = (call.number("failures", 1)?, call.number("successes", 1)?);
-            let after = before.with(run(call)?, needed);
-            // a node that lost its attributes gets this one again
-            publish(call, after.is_good)?;
-            state.write(&after.text())?;
-            Ok(OcfCode::Ok)
+            record(call, &state, before.with(run(call)?, needed(call)?))
         }
         "reload-agent" => Ok(OcfCode::Ok),
         "validate-all" => {
             state.check()?;
-            command(call)?;
+            needed(call)?;
+            Test::of(call)?;
             Ok(OcfCode::Ok)
         }
         _ => Ok(OcfCode::UnimplementFeature),
@@ -75,40 +85,113 @@ impl Memory {
     }
 }
 
+/// Returns the numbers of failures and of successes in a row that change the attribute.
+fn needed(call: &Call) -> Result<(u64, u64), Failure> {
+    Ok((call.node_number("failures", 1)?, call.node_number("successes", 1)?))
+}
+
 fn attribute(call: &Call) -> String {
-    let instance = call.instance().split(':').next().unwrap_or_default();
-    call.parameter("name").map_or_else(|| format!("check-{instance}"), str::to_owned)
+    call.parameter("name").map_or_else(|| format!("check-{}", call.resource()), str::to_owned)
 }
 
-fn publish(call: &Call, is_good: bool) -> Result<(), Failure> {
-    call.set_attribute(&attribute(call), if is_good { "1" } else { "0" }, None)
+/// Stores and publishes a result. It is published each time, because a node can lose its attributes.
+fn record(call: &Call, state: &State, memory: Memory) -> Result<OcfCode, Failure> {
+    // First the file: the actions that the attribute causes may read it.
+    state.replace(&memory.text())?;
+    call.set_attribute(&attribute(call), if memory.is_good { "1" } else { "0" }, None)?;
+    Ok(OcfCode::Ok)
 }
 
-fn command(call: &Call) -> Result<Command, Failure> {
-    let Some(line) = call.parameter("command") else {
-        return fail(OcfCode::NotConfigured, "parameter command is empty: name what is to be run");
-    };
-    let limit = call.number("timeout", 10)?.max(1).to_string();
-    let mut command = Command::new("timeout");
-    command.args(["-k", "1", &limit, "/bin/sh", "-c", line]);
-    command.stdin(Stdio::null()).stdout(Stdio::null());
-    if let Some(name) = call.parameter("user") {
-        let found = tried(User::from_name(name), || format!("user {name} cannot be looked up"))?;
-        let Some(user) = found else {
-            return fail(OcfCode::NotConfigured, format!("there is no user {name}"));
-        };
-        command.uid(user.uid.as_raw()).gid(user.gid.as_raw());
+/// The subject of a check on this node.
+#[derive(Debug)]
+enum Test {
+    Command {
+        command: Box<Command>,
+        timeout: Duration,
+    },
+    Link(String),
+    Processes {
+        words: Vec<String>,
+        comparison: Comparison,
+        min: usize,
+        max: usize,
+    },
+    /// The parameters name only other nodes.
+    Nothing,
+}
+
+impl Test {
+    fn of(call: &Call) -> Result<Self, Failure> {
+        let subjects = ["command", "interface", "process"];
+        if subjects.iter().filter(|name| call.parameter(name).is_some()).count() != 1 {
+            let reason = "set exactly one of the parameters command, interface and process";
+            return fail(OcfCode::NotConfigured, reason);
+        }
+        if let Some(line) = call.node_parameter("command")? {
+            // The line is not an argument of the shell, or `pgrep -f` would find the shell itself.
+            let mut command = Command::new("/bin/sh");
+            command.args(["-c", "eval \"$_L\""]).env("_L", line);
+            command.stdin(Stdio::null()).stdout(Stdio::null()).process_group(0);
+            child::set_user(&mut command, &call.node_words("user")?)?;
+            let timeout =
+                Duration::from_secs(call.node_number::<u32>("timeout", 10)?.max(1).into());
+            return Ok(Self::Command { command: Box::new(command), timeout });
+        }
+        if let Some(interface) = call.node_parameter("interface")? {
+            return Ok(Self::Link(interface));
+        }
+        let words = call.node_words("process")?;
+        if words.is_empty() {
+            return Ok(Self::Nothing);
+        }
+        Ok(Self::Processes {
+            words,
+            comparison: Comparison::parse(call.node_parameter("match")?.as_deref())?,
+            min: call.node_number("processes_min", 1)?,
+            max: call.node_number("processes_max", usize::MAX)?,
+        })
     }
-    Ok(command)
+
+    /// Returns the reason why the test fails, if it does.
+    fn problem(self) -> Result<Option<String>, Failure> {
+        Ok(match self {
+            Self::Command { mut command, timeout } => {
+                let mut child = tried(command.spawn(), || "/bin/sh cannot be run".to_owned())?;
+                match child::wait_until(&mut child, Instant::now() + timeout) {
+                    Some(status) if status.success() => None,
+                    Some(status) => Some(format!("the command ended with {status}")),
+                    None => {
+                        child::terminate(&mut child);
+                        Some(format!("the command did not end within {} s", timeout.as_secs()))
+                    }
+                }
+            }
+            Self::Link(name) => {
+                let mut all = tried(getifaddrs(), || "interfaces cannot be listed".to_owned())?;
+                let working = InterfaceFlags::IFF_UP | InterfaceFlags::IFF_RUNNING;
+                match all.find(|entry| entry.interface_name == name) {
+                    Some(entry) if entry.flags.contains(working) => None,
+                    Some(_) => Some(format!("interface {name} is down or has no link")),
+                    None => Some(format!("there is no interface {name}")),
+                }
+            }
+            Self::Processes { words, comparison, min, max } => {
+                let count = processes::count(&words, comparison);
+                let count = tried(count, || "processes cannot be listed".to_owned())?;
+                (!(min..=max).contains(&count)).then(|| format!("{count} such processes run"))
+            }
+            Self::Nothing => None,
+        })
+    }
 }
 
-/// Runs the command; says whether it ended with 0 in time.
+/// Runs the test once, and tells whether it passed.
 fn run(call: &Call) -> Result<bool, Failure> {
-    let status = tried(command(call)?.status(), || "timeout cannot be run".to_owned())?;
-    if !status.success() {
-        note(&format!("the command ended with {status}"));
+    let problem = Test::of(call)?.problem()?;
+    if let Some(problem) = &problem {
+        note(problem);
     }
-    Ok(status.success())
+    Ok(problem.is_none())
 }
 
 #[cfg(test)]
@@ -136,5 +219,20 @@ mod tests {
         assert_eq!(result("true"), Ok(true));
         assert_eq!(result("exit 3"), Ok(false));
         assert_eq!(result("sleep 60"), Ok(false));
+    }
+
+    #[test]
+    fn a_command_that_looks_for_a_process_does_not_find_itself() {
+        let line = "! grep -qs absent-process /proc/$$/cmdline";
+        assert_eq!(run(&call("check", "start", &[("command", line)])), Ok(true));
+    }
+
+    #[test]
+    fn links_and_processes_are_tested_without_a_shell() {
+        let result = |parameters: &[(&str, &str)]| run(&call("check", "start", parameters));
+        assert_eq!(result(&[("interface", "eth0;true")]), Ok(false));
+        assert_eq!(result(&[("process", "no-such-name")]), Ok(false));
+        assert_eq!(result(&[("process", "no-such-name"), ("processes_min", "0")]), Ok(true));
+        assert!(result(&[("process", "a"), ("command", "true")]).is_err());
     }
 }

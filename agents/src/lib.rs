@@ -11,6 +11,7 @@ mod announce;
 mod attribute;
 mod call;
 mod check;
+mod child;
 mod cluster_mon;
 mod connections;
 mod director;
@@ -21,12 +22,16 @@ mod interface;
 mod ipaddr2;
 mod netlink;
 mod ping;
+mod processes;
 mod realserver;
+mod route;
+mod script;
 mod smart;
 mod state;
 mod stateful;
 mod sysinfo;
 pub mod systemd;
+mod vrrp;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -46,7 +51,7 @@ struct Agent {
     act: fn(&Call) -> Result<OcfCode, Failure>,
 }
 
-const AGENTS: [Agent; 16] = [
+const AGENTS: [Agent; 19] = [
     Agent {
         provider: "heartbeat",
         kind: "Dummy",
@@ -142,6 +147,24 @@ const AGENTS: [Agent; 16] = [
         kind: "realserver",
         metadata: include_str!("metadata/systole-realserver.xml"),
         act: realserver::act,
+    },
+    Agent {
+        provider: "systole",
+        kind: "script",
+        metadata: include_str!("metadata/systole-script.xml"),
+        act: script::act,
+    },
+    Agent {
+        provider: "systole",
+        kind: "route",
+        metadata: include_str!("metadata/systole-route.xml"),
+        act: route::act,
+    },
+    Agent {
+        provider: "systole",
+        kind: "vrrp",
+        metadata: include_str!("metadata/systole-vrrp.xml"),
+        act: vrrp::act,
     },
 ];
 

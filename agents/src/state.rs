@@ -60,6 +60,15 @@ impl State {
         })
     }
 
+    /// Writes the file so that another process never reads a part of it.
+    pub(crate) fn replace(&self, text: &str) -> Result<(), Failure> {
+        let mut draft = self.path.clone().into_os_string();
+        draft.push("~");
+        tried(fs::write(&draft, text).and_then(|()| fs::rename(&draft, &self.path)), || {
+            format!("cannot write state file {}", self.path.display())
+        })
+    }
+
     pub(crate) fn remove(&self) -> Result<(), Failure> {
         match fs::remove_file(&self.path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {

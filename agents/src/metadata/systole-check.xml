@@ -2,17 +2,61 @@
 <resource-agent name="check" version="1.0">
   <version>1.1</version>
   <longdesc lang="en">
-Runs a command with each monitor, and keeps as a node attribute whether it ended well: 1 or 0. Rules use the
-attribute, so that a resource runs only where the command works. Make a clone of it.
+Tests a command, a link or a process with each monitor, and keeps the result as a node attribute: 1 or 0. Rules use
+the attribute, so that a resource runs only where the test passes. Make a clone of it, and set one of command,
+interface and process. All parameters but name and state can differ between nodes: @NODE="VALUE" @NODE="VALUE".
   </longdesc>
-  <shortdesc lang="en">Result of a command as a node attribute</shortdesc>
+  <shortdesc lang="en">Result of a test as a node attribute</shortdesc>
   <parameters>
-    <parameter name="command" required="1" reloadable="1">
+    <parameter name="command" reloadable="1">
       <longdesc lang="en">
 Command line for /bin/sh. Exit status 0 means that all is well.
       </longdesc>
       <shortdesc lang="en">Command line</shortdesc>
       <content type="string" default=""/>
+    </parameter>
+    <parameter name="interface" reloadable="1">
+      <longdesc lang="en">
+This interface must be up and have a link.
+      </longdesc>
+      <shortdesc lang="en">Interface</shortdesc>
+      <content type="string" default=""/>
+    </parameter>
+    <parameter name="process" reloadable="1">
+      <longdesc lang="en">
+The name of a process that must run, or a program with its arguments.
+      </longdesc>
+      <shortdesc lang="en">Process</shortdesc>
+      <content type="string" default=""/>
+    </parameter>
+    <parameter name="match" reloadable="1">
+      <longdesc lang="en">
+How process is compared: name; command (the command line, with its arguments if process has any); exact (the
+whole command line); partial (its first words); initial (like partial, but the last word may be longer).
+      </longdesc>
+      <shortdesc lang="en">Comparison of processes</shortdesc>
+      <content type="string" default="name"/>
+    </parameter>
+    <parameter name="processes_min" reloadable="1">
+      <longdesc lang="en">
+At least this many such processes must run.
+      </longdesc>
+      <shortdesc lang="en">Fewest processes</shortdesc>
+      <content type="string" default="1"/>
+    </parameter>
+    <parameter name="processes_max" reloadable="1">
+      <longdesc lang="en">
+At most this many such processes may run.
+      </longdesc>
+      <shortdesc lang="en">Most processes</shortdesc>
+      <content type="string" default=""/>
+    </parameter>
+    <parameter name="init_fail" reloadable="1">
+      <longdesc lang="en">
+If true, the attribute starts as 0 and needs all its successes. Otherwise the first result decides.
+      </longdesc>
+      <shortdesc lang="en">Start as failed</shortdesc>
+      <content type="string" default="false"/>
     </parameter>
     <parameter name="name" unique-group="name">
       <longdesc lang="en">
@@ -26,25 +70,25 @@ Name of the attribute, for use in rules.
 The attribute becomes 0 after this many failures in a row.
       </longdesc>
       <shortdesc lang="en">Failures that count</shortdesc>
-      <content type="integer" default="1"/>
+      <content type="string" default="1"/>
     </parameter>
     <parameter name="successes" reloadable="1">
       <longdesc lang="en">
 The attribute becomes 1 again after this many successes in a row.
       </longdesc>
       <shortdesc lang="en">Successes that count</shortdesc>
-      <content type="integer" default="1"/>
+      <content type="string" default="1"/>
     </parameter>
     <parameter name="timeout" reloadable="1">
       <longdesc lang="en">
 A command that takes longer than this many seconds is ended and has failed.
       </longdesc>
       <shortdesc lang="en">Limit in seconds</shortdesc>
-      <content type="integer" default="10"/>
+      <content type="string" default="10"/>
     </parameter>
     <parameter name="user" reloadable="1">
       <longdesc lang="en">
-Runs the command as this user instead of root.
+Runs the command as USER, or as "USER GROUP", instead of root.
       </longdesc>
       <shortdesc lang="en">User of the command</shortdesc>
       <content type="string" default=""/>

@@ -1,0 +1,218 @@
+//! The rules by which a VRRP instance weighs its checks, claims its addresses and changes its state.
+
+use serde::{Deserialize, Serialize};
+
+/// The priority of the address owner, which no weight changes.
+const OWNER: u8 = 255;
+
+/// Added to the score of the master and of each node that may replace it now. It exceeds every priority.
+const CLAIM: i64 = 1_000;
+
+/// A state, with the name that notify scripts get.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum VrrpState {
+    Backup,
+    Master,
+    Fault,
+    Stop,
+}
+
+impl VrrpState {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Backup => "BACKUP",
+            Self::Master => "MASTER",
+            Self::Fault => "FAULT",
+            Self::Stop => "STOP",
+        }
+    }
+}
+
+/// The result of a tracked check, or the number in a tracked file.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Reading {
+    Check { passes: bool },
+    File { value: i64 },
+}
+
+/// A reading with its configured effect.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Tracked {
+    pub(super) reading: Reading,
+    pub(super) weight: i64,
+    pub(super) is_reversed: bool,
+}
+
+impl Tracked {
+    /// Returns the change of the priority, or `None` for a fault.
+    fn adjustment(self) -> Option<i64> {
+        let sign = if self.is_reversed { -1 } else { 1 };
+        match (self.reading, self.weight) {
+            (Reading::Check { passes }, 0) => (passes != self.is_reversed).then_some(0),
+            (Reading::Check { passes }, weight) if passes == (weight > 0) => Some(sign * weight),
+            (Reading::Check { .. }, _) => Some(0),
+            (Reading::File { value }, 0) => ((value == 0) != self.is_reversed).then_some(0),
+            (Reading::File { value }, weight) => {
+                Some(value.saturating_mul(sign * weight).min(253)).filter(|sum| *sum >= -253)
+            }
+        }
+    }
+}
+
+/// The effective priority of this node, and whether it may have the addresses at all.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Standing {
+    pub(super) priority: u8,
+    pub(super) has_fault: bool,
+}
+
+impl Standing {
+    pub(super) fn of(base: u8, tracked: &[Tracked]) -> Self {
+        let adjustments = || tracked.iter().map(|tracked| tracked.adjustment());
+        let sum = i64::from(base) + adjustments().flatten().sum::<i64>();
+        let priority =
+            if base == OWNER { OWNER } else { u8::try_from(sum.clamp(1, 254)).unwrap_or(base) };
+        Self { priority, has_fault: adjustments().any(|adjustment| adjustment.is_none()) }
+    }
+}
+
+/// The time at which a backup with a higher priority replaces a working master.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Preemption {
+    AtOnce,
+    AfterMs(u64),
+    Never,
+}
+
+/// The state that is kept from one action to the next.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Memory {
+    pub(super) is_promoted: bool,
+    /// The state that the scripts were told last.
+    announced: Option<VrrpState>,
+    /// The time since which this node has a higher priority than the master.
+    outranks_since_ms: Option<u64>,
+}
+
+impl Memory {
+    /// Returns this node's score for the addresses, or `None` if it must not have them.
+    ///
+    /// A node that must wait leaves [`CLAIM`] out for as long as there is a master, also while its own priority
+    /// is lower. Otherwise it would win in the moment when the master's priority drops.
+    pub(super) fn score(
+        &mut self,
+        standing: Standing,
+        preemption: Preemption,
+        master_priority: Option<u8>,
+        now_ms: u64,
+    ) -> Option<i64> {
+        let rival = master_priority.filter(|_| !self.is_promoted);
+        let outranks = !standing.has_fault && rival.is_some_and(|rival| standing.priority > rival);
+        self.outranks_since_ms = outranks.then(|| self.outranks_since_ms.unwrap_or(now_ms));
+        let claims = rival.is_none()
+            || match preemption {
+                Preemption::AtOnce => true,
+                Preemption::AfterMs(delay) => self
+                    .outranks_since_ms
+                    .is_some_and(|since| now_ms >= since.saturating_add(delay)),
+                Preemption::Never => false,
+            };
+        let score = i64::from(standing.priority) + if claims { CLAIM } else { 0 };
+        (!standing.has_fault).then_some(score)
+    }
+
+    /// Returns the states that the scripts must be told now, in order.
+    pub(super) fn transitions(&mut self, standing: Standing) -> Vec<VrrpState> {
+        use VrrpState::{Backup, Fault, Master};
+        let is_new = matches!(self.announced, None | Some(Fault));
+        let is_owner = standing.priority == OWNER;
+        let mut states = match (self.is_promoted, standing.has_fault) {
+            // Only the owner becomes master without being a backup first.
+            (true, _) if is_new && !is_owner => vec![Backup, Master],
+            (true, _) => vec![Master],
+            (false, true) => vec![Fault],
+            (false, false) if is_new && is_owner => Vec::new(),
+            (false, false) => vec![Backup],
+        };
+        states.retain(|state| Some(*state) != self.announced);
+        self.announced = states.last().copied().or(self.announced);
+        states
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::VrrpState::{Backup, Fault, Master};
+    use super::*;
+
+    fn check(passes: bool, weight: i64, is_reversed: bool) -> Tracked {
+        Tracked { reading: Reading::Check { passes }, weight, is_reversed }
+    }
+
+    fn file(value: i64, weight: i64) -> Tracked {
+        Tracked { reading: Reading::File { value }, weight, is_reversed: false }
+    }
+
+    fn healthy(priority: u8) -> Standing {
+        Standing { priority, has_fault: false }
+    }
+
+    #[test]
+    fn weights_change_the_priority_within_its_limits() {
+        for (base, tracked, expected) in [
+            (100, check(true, 20, false), Some(120)),
+            (100, check(false, 20, false), Some(100)),
+            (100, check(false, -20, false), Some(80)),
+            (100, check(true, 7, true), Some(93)),
+            (100, check(false, -5, true), Some(105)),
+            (100, check(false, -150, false), Some(1)),
+            (200, check(true, 100, false), Some(254)),
+            (255, check(false, -20, false), Some(255)),
+            (100, check(false, 0, false), None),
+            (100, check(true, 0, true), None),
+            (100, file(3, 1), Some(103)),
+            (100, file(1, -254), None),
+            (100, file(1, 0), None),
+            (100, file(i64::MAX, 2), Some(254)),
+        ] {
+            let standing = Standing::of(base, &[tracked]);
+            assert_eq!((!standing.has_fault).then_some(standing.priority), expected, "{tracked:?}");
+        }
+    }
+
+    #[test]
+    fn a_backup_outscores_the_master_only_when_it_may_preempt() {
+        let master = |priority| {
+            let mut memory = Memory { is_promoted: true, ..Memory::default() };
+            memory.score(healthy(priority), Preemption::Never, None, 0)
+        };
+        let mut backup = Memory::default();
+        assert!(backup.score(healthy(110), Preemption::Never, Some(100), 0) < master(1));
+        assert!(backup.score(healthy(110), Preemption::Never, None, 0) > master(100));
+        let mut delayed = |rival, now| {
+            backup.score(healthy(110), Preemption::AfterMs(5_000), Some(rival), now) > master(100)
+        };
+        let wins = [(100, 0), (100, 4_000), (120, 4_500), (100, 6_000), (100, 11_000)];
+        assert_eq!(
+            wins.map(|(rival, now)| delayed(rival, now)),
+            [false, false, false, false, true]
+        );
+    }
+
+    #[test]
+    fn each_change_of_state_is_announced_once() {
+        let run = |priority| {
+            let mut memory = Memory::default();
+            let steps =
+                [(false, false), (false, false), (true, false), (true, true), (false, true)];
+            let steps = steps.into_iter().chain([(true, false), (false, false)]);
+            let states = steps.flat_map(|(is_promoted, has_fault)| {
+                memory.is_promoted = is_promoted;
+                memory.transitions(Standing { priority, has_fault })
+            });
+            states.collect::<Vec<_>>()
+        };
+        assert_eq!(run(100), [Backup, Master, Fault, Backup, Master, Backup]);
+        assert_eq!(run(OWNER), [Master, Fault, Master, Backup]);
+    }
+}

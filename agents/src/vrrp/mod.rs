@@ -1,0 +1,173 @@
+//! `vrrp`: the priority, the preemption and the notify scripts of an instance of keepalived.
+//!
+//! The agent sends no VRRP packets. It runs as a promotable clone, and the cluster promotes it where the group
+//! with the addresses runs. Each node publishes a score as a node attribute, and a rule of that group uses it.
+
+mod election;
+mod notify;
+
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use model::OcfCode;
+use nix::time::{ClockId, clock_gettime};
+
+use crate::call::{Call, Failure, fail, note, tried};
+use crate::state::State;
+use election::{Memory, Preemption, Reading, Standing, Tracked, VrrpState};
+
+/// ocf:systole:vrrp.
+pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
+    let state = State::of(call, "state", "/run/systole-vrrp", "");
+    let mut memory: Memory = serde_json::from_str(&state.read()).unwrap_or_default();
+    let role = if memory.is_promoted { OcfCode::RunningPromoted } else { OcfCode::Ok };
+    match call.action.as_str() {
+        "monitor" | "status" | "promote" | "demote" if !state.exists() => Ok(OcfCode::NotRunning),
+        "monitor" | "status" if call.is_probe() => Ok(role),
+        "monitor" | "status" => advance(call, &state, memory).map(|()| role),
+        "start" | "promote" => {
+            state.check()?;
+            memory.is_promoted = call.action == "promote";
+            advance(call, &state, memory).map(|()| OcfCode::Ok)
+        }
+        // The next action announces the state: a master that stops is not a backup in between.
+        "demote" => {
+            memory.is_promoted = false;
+            store(&state, memory)?;
+            remove_master_attribute(call)?;
+            Ok(OcfCode::Ok)
+        }
+        "stop" => {
+            if state.exists() {
+                state.remove()?;
+                let priority = standing(call).map_or(0, |standing| standing.priority);
+                notify::announce(call, VrrpState::Stop, priority);
+            }
+            remove_master_attribute(call)?;
+            if let Some(attribute) = call.parameter("attribute") {
+                call.remove_attribute(attribute)?;
+            }
+            Ok(OcfCode::Ok)
+        }
+        "reload-agent" => Ok(OcfCode::Ok),
+        "validate-all" => {
+            state.check()?;
+            preemption(call)?;
+            let priority = standing(call)?.priority;
+            for state in [VrrpState::Backup, VrrpState::Master, VrrpState::Fault, VrrpState::Stop] {
+                notify::commands(call, state, priority)?;
+            }
+            Ok(OcfCode::Ok)
+        }
+        _ => Ok(OcfCode::UnimplementFeature),
+    }
+}
+
+/// Reads the tracked results, publishes the score and announces changes of state.
+fn advance(call: &Call, state: &State, mut memory: Memory) -> Result<(), Failure> {
+    let standing = standing(call)?;
+    let transitions = memory.transitions(standing);
+    let announce = || {
+        for next in &transitions {
+            notify::announce(call, *next, standing.priority);
+        }
+    };
+    // A new backup runs its script before it can get the addresses. In all other cases the score is more urgent.
+    let is_new_backup = transitions == [VrrpState::Backup];
+    if is_new_backup {
+        announce();
+    }
+    let published = publish(call, &mut memory, standing);
+    store(state, memory)?;
+    if !is_new_backup {
+        announce();
+    }
+    match published {
+        // The node daemon may be restarting. A failed monitor would call the scripts of a stop and a start.
+        Err(failure) if call.action == "monitor" => note(&failure.reason),
+        result => result?,
+    }
+    Ok(())
+}
+
+fn publish(call: &Call, memory: &mut Memory, standing: Standing) -> Result<(), Failure> {
+    let Some(attribute) = call.parameter("attribute") else { return Ok(()) };
+    let preemption = preemption(call)?;
+    let mut master = None;
+    if let Some(name) = master_attribute(call) {
+        if memory.is_promoted {
+            call.set_attribute(&name, &standing.priority.to_string(), None)?;
+        } else if preemption != Preemption::AtOnce {
+            master = master_priority(call, &name)?;
+        }
+    }
+    let now = tried(clock_gettime(ClockId::CLOCK_MONOTONIC), || "the clock cannot be read".into())?;
+    let score = memory.score(standing, preemption, master, milliseconds(now.into()));
+    call.set_attribute(attribute, &score.map_or("-INFINITY".to_owned(), |s| s.to_string()), None)
+}
+
+fn store(state: &State, memory: Memory) -> Result<(), Failure> {
+    state.replace(&tried(serde_json::to_string(&memory), || "the state cannot be stored".into())?)
+}
+
+fn milliseconds(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Returns the name of the attribute with the master's priority, if any node needs to know that priority.
+fn master_attribute(call: &Call) -> Option<String> {
+    call.parameter("nopreempt").or(call.parameter("preempt_delay"))?;
+    Some(format!("{}-master", call.parameter("attribute")?))
+}
+
+fn remove_master_attribute(call: &Call) -> Result<(), Failure> {
+    master_attribute(call).map_or(Ok(()), |name| call.remove_attribute(&name))
+}
+
+/// Returns the priority of the master, if another node is the master.
+fn master_priority(call: &Call, attribute: &str) -> Result<Option<u8>, Failure> {
+    let mut query = Command::new("attrd_updater");
+    query.args(["-Q", "-A", "-n", attribute]).stdin(Stdio::null());
+    let output = tried(query.output(), || "attrd_updater cannot be run".to_owned())?;
+    let own = format!(" host=\"{}\" ", call.node());
+    let text = String::from_utf8_lossy(&output.stdout);
+    let value = |line: &str| line.rsplit_once(" value=")?.1.trim_matches('"').parse().ok();
+    Ok(text.lines().filter(|line| !line.contains(&own)).filter_map(value).max())
+}
+
+fn preemption(call: &Call) -> Result<Preemption, Failure> {
+    let Ok(delay) = Duration::try_from_secs_f64(call.node_number("preempt_delay", 0.0)?) else {
+        return fail(OcfCode::NotConfigured, "parameter preempt_delay must be a number of seconds");
+    };
+    Ok(match call.node_flag("nopreempt")? {
+        true => Preemption::Never,
+        false if delay.is_zero() => Preemption::AtOnce,
+        false => Preemption::AfterMs(milliseconds(delay)),
+    })
+}
+
+fn standing(call: &Call) -> Result<Standing, Failure> {
+    let mut tracked = Vec::new();
+    for word in call.node_words("track")? {
+        tracked.push(read(&word, |id| Reading::Check { passes: crate::check::passes(id) })?);
+    }
+    for word in call.node_words("track_file")? {
+        let value = |path: &str| State::at(path).read().split_whitespace().next()?.parse().ok();
+        tracked.push(read(&word, |path| Reading::File { value: value(path).unwrap_or(0) })?);
+    }
+    Ok(Standing::of(call.node_number("priority", 100)?, &tracked))
+}
+
+/// Parses `SUBJECT:WEIGHT[:reverse]`, and takes the reading of the subject.
+fn read(word: &str, reading: impl Fn(&str) -> Reading) -> Result<Tracked, Failure> {
+    let plain = word.strip_suffix(":reverse");
+    let parts = plain.unwrap_or(word).rsplit_once(':');
+    match parts.and_then(|(subject, weight)| Some((subject, weight.parse::<i32>().ok()?))) {
+        Some((subject, weight)) => Ok(Tracked {
+            reading: reading(subject),
+            weight: weight.into(),
+            is_reversed: plain.is_some(),
+        }),
+        None => fail(OcfCode::NotConfigured, format!("'{word}' has no weight: write {word}:0")),
+    }
+}
