@@ -14,6 +14,8 @@ pub(super) struct Entry {
     pub(super) key: String,
     pub(super) values: Vec<String>,
     pub(super) inside: Vec<Entry>,
+    /// Whether it stands on the line of its block's head, where several keys may follow each other.
+    pub(super) is_inline: bool,
 }
 
 impl Entry {
@@ -162,9 +164,8 @@ impl Tokenizer<'_> {
 
 /// Returns a line without the node that it counts for; nothing when that is another one.
 fn conditional<'a>(text: &'a str, file: &File, place: &Place, plan: &mut Plan) -> &'a str {
-    let Some((id, rest)) = text.strip_prefix('@').and_then(|text| text.split_once(' ')) else {
-        return text;
-    };
+    let Some(marked) = text.strip_prefix('@') else { return text };
+    let (id, rest) = marked.split_once(char::is_whitespace).unwrap_or((marked, ""));
     let (is_not, id) = id.strip_prefix('^').map_or((false, id), |id| (true, id));
     match &file.node {
         Some(node) if (node == id) != is_not => rest.trim(),
@@ -189,19 +190,25 @@ fn filled_in(
     let mut text = text.to_owned();
     // a value may name others
     for _ in 0..DEPTH_MAX {
-        let before = text.clone();
-        for (name, value) in names {
-            let (braced, plain) = (format!("${{{name}}}"), format!("${name}"));
-            *bytes_left = bytes_left.checked_sub(text.matches(&braced).count() * value.len())?;
-            text = text.replace(&braced, value);
-            let uses = text.split(' ').filter(|word| *word == plain).count();
-            *bytes_left = bytes_left.checked_sub(uses * value.len())?;
-            let words = text.split(' ').map(|word| if word == plain { value } else { word });
-            text = words.collect::<Vec<&str>>().join(" ");
+        let mut pieces = text.split('$');
+        let mut filled = pieces.next().unwrap_or_default().to_owned();
+        for piece in pieces {
+            let (name, rest) = match piece.strip_prefix('{').and_then(|rest| rest.split_once('}')) {
+                Some(braced) => braced,
+                None => piece.split_at(piece.find(char::is_whitespace).unwrap_or(piece.len())),
+            };
+            match names.get(name) {
+                Some(value) => {
+                    *bytes_left = bytes_left.checked_sub(value.len())?;
+                    filled.extend([value, rest]);
+                }
+                None => filled.extend(["$", piece]),
+            }
         }
-        if text == before {
+        if filled == text {
             break;
         }
+        text = filled;
     }
     Some(text)
 }
@@ -334,7 +341,8 @@ impl Reader<'_> {
                 self.plan.say(Kind::Corrected, &head.place, text);
             }
         }
-        inside.into_iter().flat_map(|entry| keys::apart(&head.key, entry)).collect()
+        let marked = |entry: Entry| Entry { is_inline: entry.place == head.place, ..entry };
+        inside.into_iter().flat_map(|entry| keys::apart(&head.key, marked(entry))).collect()
     }
 }
 

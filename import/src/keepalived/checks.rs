@@ -1,258 +1,223 @@
-//! Scripts, processes and interfaces on which an instance depends.
+//! The resources that watch tracked scripts, processes and interfaces. One serves all groups.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::blocks::Entry;
-use super::instances::{Instance, Tracked};
-use super::keys::meant;
+use super::definitions::{Definition, INTERVAL_MS};
 use super::scripts::{Purpose, purpose};
+use super::tracking::{Subject, Tracked};
+use super::values::{NodeValue, for_all_nodes};
 use crate::File;
-use crate::plan::{Command, Kind, Place, Plan, has_secret};
-use crate::service::{duration, milliseconds};
+use crate::plan::{Command, Kind, Plan, has_secret};
+use crate::service::duration;
 
-/// A script that is tracked, or a process.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Script {
-    pub(super) place: Place,
-    pub(super) name: String,
-    command: String,
-    interval: String,
-    weight: i32,
-    /// Options of the check: how often it must fail or work, and for whom it runs.
-    options: Vec<(&'static str, String)>,
+/// The parameters of `ocf:systole:check`, in the order in which they are shown.
+const PARAMETERS: [&str; 10] = [
+    "command",
+    "process",
+    "match",
+    "processes_min",
+    "processes_max",
+    "timeout",
+    "failures",
+    "successes",
+    "init_fail",
+    "user",
+];
+
+/// Seconds that an operation gets beyond the time limit of its script. The sum is at least the default of 20.
+const OPERATION_MARGIN: u64 = 10;
+
+pub(super) type Key = (Subject, String);
+
+/// The source of a result that decides on the place of a group.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Source {
+    /// The id of a resource of `ocf:systole:check`.
+    Check(String),
+    /// The path of a file with a number.
+    File(String),
 }
 
-impl Script {
-    /// Says whether the file of another node defines the same.
-    pub(super) fn is_same(&self, other: &Self) -> bool {
-        *self == Self { place: self.place.clone(), ..other.clone() }
-    }
-
-    /// Reads a script; `is_late`: it stands below an instance, where keepalived did not find it.
-    pub(super) fn read(block: &Entry, is_late: bool, plan: &mut Plan) -> Self {
-        let mut script = Self {
-            place: block.place.clone(),
-            name: block.value().to_owned(),
-            command: String::new(),
-            interval: "1s".to_owned(),
-            weight: i32::from(block.key == "vrrp_track_process"),
-            options: Vec::new(),
-        };
-        if is_late {
-            let text =
-                "stands below an instance, where keepalived did not look for it: it counts now";
-            plan.say(Kind::Corrected, &block.place, text);
-        }
-        for entry in meant(block, plan) {
-            let value = entry.value();
-            match entry.key.as_str() {
-                "script" => script.command = entry.text(),
-                "process" if value.contains(' ') => {
-                    script.command = format!("pgrep -f '^{}'", value.replace('\'', "."));
-                }
-                "process" => script.command = format!("pgrep -x {value}"),
-                "interval" | "timeout" => match milliseconds(value, 1_000.0) {
-                    Some(ms) if entry.key == "interval" => {
-                        script.interval = duration(ms.max(1_000))
-                    }
-                    Some(ms) => {
-                        let seconds = ms.div_ceil(1_000).to_string();
-                        script.options.push(("timeout", seconds));
-                    }
-                    None => {
-                        let text = format!("{} '{value}' is no time", entry.key);
-                        plan.say(Kind::Unread, &entry.place, text);
-                    }
-                },
-                "weight" => match value.parse() {
-                    Ok(weight) => script.weight = weight,
-                    Err(_) => {
-                        let text = format!("weight '{value}' is no number");
-                        plan.say(Kind::Unread, &entry.place, text);
-                    }
-                },
-                "fall" if value != "1" => script.options.push(("failures", value.to_owned())),
-                "rise" if value != "1" => script.options.push(("successes", value.to_owned())),
-                "user" => script.options.push(("user", value.to_owned())),
-                "fall" | "rise" => {}
-                key => plan.say(Kind::Left, &entry.place, format!("{key}: has no counterpart")),
-            }
-        }
-        if script.command.is_empty() {
-            plan.say(Kind::Unread, &block.place, format!("'{}' names no script", script.name));
-        }
-        script
-    }
+/// A tracked line, completed by its definition.
+#[derive(Debug)]
+pub(super) struct Resolved {
+    pub(super) key: Key,
+    /// The definition's text on the node of this line.
+    text: String,
+    pub(super) weight: i32,
+    pub(super) is_reversed: bool,
 }
 
-/// The checks of all groups: one serves them all.
 #[derive(Debug)]
 pub(super) struct Checks<'a> {
-    scripts: &'a [Script],
+    definitions: &'a BTreeMap<Key, Vec<Definition>>,
     files: &'a [File],
-    /// Attributes of the checks that exist.
-    attributes: BTreeMap<String, String>,
-    used: Vec<String>,
+    ids: BTreeMap<Key, String>,
+    purposes: BTreeMap<Key, Purpose>,
+    /// The groups with the scripts whose service they have got.
+    services: BTreeSet<(String, Key)>,
+    used: BTreeSet<Key>,
 }
 
 impl<'a> Checks<'a> {
-    pub(super) fn new(scripts: &'a [Script], files: &'a [File]) -> Self {
-        Self { scripts, files, attributes: BTreeMap::new(), used: Vec::new() }
+    pub(super) fn new(definitions: &'a BTreeMap<Key, Vec<Definition>>, files: &'a [File]) -> Self {
+        let (ids, purposes, services, used) = Default::default();
+        Self { definitions, files, ids, purposes, services, used }
     }
 
-    /// Creates what a group depends on, with the rules.
-    pub(super) fn create(&mut self, group: &str, instances: &[Instance], plan: &mut Plan) {
-        let mut done = own_interfaces(instances, plan);
-        for interface in &done {
-            let attribute = self.interface(interface, plan);
-            rule(group, &attribute, 0, plan);
-        }
-        for tracked in instances.iter().flat_map(|instance| &instance.tracked) {
-            if done.contains(&tracked.name.as_str()) {
-                continue;
+    /// Finds the definition of a tracked line in the file with the number `file`.
+    pub(super) fn resolve(
+        &mut self,
+        tracked: &Tracked,
+        file: usize,
+        plan: &mut Plan,
+    ) -> Option<Resolved> {
+        let mut key = (tracked.subject, tracked.name.clone());
+        let (mut text, mut weight, mut is_reversed) = (String::new(), 0, false);
+        if tracked.subject != Subject::Interface {
+            let definition = self.find(tracked, file, plan)?;
+            key.1.clone_from(&definition.name);
+            self.used.insert(key.clone());
+            (text, weight, is_reversed) =
+                (definition.text.clone(), definition.weight, definition.is_reversed);
+            if text.is_empty() {
+                return None;
             }
-            done.push(&tracked.name);
-            if tracked.is_interface {
-                let attribute = self.interface(&tracked.name, plan);
-                rule(group, &attribute, tracked.weight.unwrap_or(0), plan);
-            } else if let Some(script) = self.find(tracked, plan) {
-                self.used.push(script.name.clone());
-                self.script(script, tracked, group, plan);
-            }
         }
+        let (weight, is_reversed) =
+            (tracked.weight.unwrap_or(weight), tracked.is_reversed.unwrap_or(is_reversed));
+        Some(Resolved { key, text, weight, is_reversed })
     }
 
-    /// Names the scripts that no instance tracks.
-    pub(super) fn finish(&self, plan: &mut Plan) {
-        for script in self.scripts.iter().filter(|script| !self.used.contains(&script.name)) {
-            let text = format!("'{}': no instance tracks it", script.name);
-            plan.say(Kind::Left, &script.place, text);
+    fn find(&self, tracked: &Tracked, file: usize, plan: &mut Plan) -> Option<&'a Definition> {
+        let in_file = |name: &str| {
+            let all = self.definitions.get(&(tracked.subject, name.to_owned()))?;
+            all.iter().find(|definition| definition.origin.file == file)
+        };
+        if let Some(definition) = in_file(&tracked.name) {
+            return Some(definition);
         }
-    }
-
-    fn find(&self, tracked: &Tracked, plan: &mut Plan) -> Option<&'a Script> {
-        let names = || self.scripts.iter().map(|script| script.name.as_str());
-        if let Some(script) = self.scripts.iter().find(|script| script.name == tracked.name) {
-            return Some(script);
-        }
-        let near = model::nearest(&tracked.name, names());
+        let names = self.definitions.keys().filter(|(subject, _)| *subject == tracked.subject);
+        let names = names.take(super::SUGGESTIONS_MAX).map(|(_, name)| name.as_str());
+        let near = model::nearest(&tracked.name, names).and_then(in_file);
+        let (key, name) = (tracked.subject.definition_key(), &tracked.name);
         match near {
             Some(near) => {
-                let text = format!("script '{}' is read as '{near}'", tracked.name);
-                plan.say(Kind::Corrected, &tracked.place, text);
+                plan.say(
+                    Kind::Corrected,
+                    &tracked.place,
+                    format!("'{name}' is read as '{}'", near.name),
+                );
             }
-            None => {
-                let text = format!("there is no vrrp_script '{}'", tracked.name);
-                plan.say(Kind::Unread, &tracked.place, text);
-            }
+            None => plan.say(Kind::Unread, &tracked.place, format!("there is no {key} '{name}'")),
         }
-        self.scripts.iter().find(|script| Some(script.name.as_str()) == near)
+        near
     }
 
-    /// Watches whether an interface is up and has a link.
-    fn interface(&mut self, interface: &str, plan: &mut Plan) -> String {
-        let name = format!("link-{interface}");
-        let script = Script {
-            command: format!("ip link show dev {interface} up | grep -q LOWER_UP"),
-            interval: "1s".to_owned(),
-            name,
-            ..Script::default()
-        };
-        self.attribute(&script, plan)
+    /// Creates the resource for a tracked line if it is missing. Returns `None` if the line has no result to track.
+    pub(super) fn source(
+        &mut self,
+        resolved: &Resolved,
+        group: &str,
+        plan: &mut Plan,
+    ) -> Option<Source> {
+        let key = &resolved.key;
+        match key.0 {
+            Subject::File => return Some(Source::File(resolved.text.clone())),
+            Subject::Script if !self.only_checks(key, group, plan) => return None,
+            _ => {}
+        }
+        if !self.ids.contains_key(key) {
+            let id = self.create(key, plan);
+            self.ids.insert(key.clone(), id);
+        }
+        self.ids.get(key).cloned().map(Source::Check)
     }
 
-    fn script(&mut self, script: &Script, tracked: &Tracked, group: &str, plan: &mut Plan) {
-        match purpose(&script.command, self.files) {
-            Purpose::Keeps(service) => {
-                let agent = crate::service::agent(&service, &script.place, plan);
-                let id = plan.id(&service);
-                plan.run(
-                    Command::new("resource create")
-                        .words([id, agent])
-                        .words(["op", "monitor"])
-                        .option("interval", &script.interval)
-                        .in_group(group),
-                );
+    /// Tells whether a script only checks. If it keeps a service running, the group gets that service instead.
+    fn only_checks(&mut self, key: &Key, group: &str, plan: &mut Plan) -> bool {
+        let script = &self.definitions[key][0];
+        let (name, place) = (&script.name, &script.place);
+        match self.purposes.entry(key.clone()).or_insert_with(|| purpose(&script.text, self.files))
+        {
+            Purpose::Checks => true,
+            Purpose::Unknown => {
+                // the command may have a password in it
+                let program = script.text.split_whitespace().next().unwrap_or_default();
+                let program = if has_secret(program) { "the script" } else { program };
                 let text = format!(
-                    "'{}' kept {service} running: the cluster does that now, and moves the address when it cannot: systemctl disable --now {service}",
-                    script.name
+                    "{program} is taken for a script that only checks (exit 0 = good), and fails where it is missing. If it starts a service, or ends keepalived, import the script as well"
                 );
-                plan.say(Kind::Differs, &script.place, text);
+                plan.say(Kind::Todo, place, text);
+                true
             }
             Purpose::Ends => {
                 let text = format!(
-                    "'{}' ends keepalived, and names no service: write a script that only checks (exit 0 = good), and import that",
-                    script.name
+                    "'{name}' ends keepalived, and names no service: write a script that only checks (exit 0 = good), and import that"
                 );
-                plan.say(Kind::Unread, &script.place, text);
+                plan.say(Kind::Unread, place, text);
+                false
             }
-            other => {
-                if other == Purpose::Unknown {
-                    // the command may have a password in it
-                    let program = script.command.split_whitespace().next().unwrap_or_default();
-                    let program = if has_secret(program) { "the script" } else { program };
-                    let text = format!(
-                        "{program} is taken for a script that only checks (exit 0 = good). If it starts a service, or ends keepalived, import the script as well"
+            Purpose::Keeps(service) => {
+                if self.services.insert((group.to_owned(), key.clone())) {
+                    plan.at(place);
+                    let agent = crate::service::agent(service, place, plan);
+                    let command = Command::new("resource create").words([plan.id(service), agent]);
+                    let command = command.words(["op", "monitor"]);
+                    plan.run(
+                        command.option("interval", duration(script.interval_ms)).in_group(group),
                     );
-                    plan.say(Kind::Todo, &script.place, text);
+                    let text = format!(
+                        "'{name}' kept {service} running: the cluster does that now, and moves the address when it cannot: systemctl disable --now {service}"
+                    );
+                    plan.say(Kind::Differs, place, text);
                 }
-                let attribute = self.attribute(script, plan);
-                rule(group, &attribute, tracked.weight.unwrap_or(script.weight), plan);
+                false
             }
         }
     }
 
-    fn attribute(&mut self, script: &Script, plan: &mut Plan) -> String {
-        if let Some(attribute) = self.attributes.get(&script.name) {
-            return attribute.clone();
+    fn create(&self, key: &Key, plan: &mut Plan) -> String {
+        let is_link = key.0 == Subject::Interface;
+        let id = plan.id(&if is_link { format!("link-{}", key.1) } else { key.1.clone() });
+        let mut command = Command::new("resource create").words([id.as_str(), "ocf:systole:check"]);
+        if is_link {
+            command = command.option("interface", &key.1);
         }
-        let id = plan.id(&script.name);
-        let command = Command::new("resource create")
-            .words([id.as_str(), "ocf:systole:check"])
-            .option("command", &script.command)
-            .options(script.options.iter().map(|(name, value)| (*name, value.clone())))
-            .words(["op", "monitor"])
-            .option("interval", &script.interval);
+        let sides = self.definitions.get(key).map_or(&[][..], Vec::as_slice);
+        if let Some(first) = sides.first() {
+            plan.at(&first.place);
+        }
+        for name in PARAMETERS {
+            let values = sides.iter().map(|side| NodeValue {
+                node: side.origin.node.as_deref(),
+                place: &side.place,
+                text: side.parameters.get(name).cloned().unwrap_or_default(),
+            });
+            command = command.options(for_all_nodes(name, values, plan).map(|value| (name, value)));
+        }
+        let interval_ms = sides.iter().map(|side| side.interval_ms).min().unwrap_or(INTERVAL_MS);
+        for side in sides.iter().filter(|side| side.interval_ms != interval_ms) {
+            let text = format!("'{}' runs every {} on all nodes", side.name, duration(interval_ms));
+            plan.say(Kind::Differs, &side.place, text);
+        }
+        command = command.words(["op", "monitor"]).option("interval", duration(interval_ms));
+        let limits =
+            sides.iter().filter_map(|side| side.parameters.get("timeout")?.parse::<u64>().ok());
+        if let Some(seconds) = limits.max().filter(|seconds| *seconds > OPERATION_MARGIN) {
+            let timeout = format!("timeout={}s", seconds + OPERATION_MARGIN);
+            command = command.words([timeout.as_str(), "op", "start", &timeout]);
+        }
         plan.run(command.word("clone"));
-        let attribute = format!("check-{id}");
-        self.attributes.insert(script.name.clone(), attribute.clone());
-        attribute
+        id
     }
-}
 
-/// Returns the interfaces without which the instances of a group have no address.
-fn own_interfaces<'a>(instances: &'a [Instance], plan: &mut Plan) -> Vec<&'a str> {
-    let mut own: Vec<&str> = Vec::new();
-    for (at, instance) in instances.iter().enumerate().filter(|(_, i)| !i.interface.is_empty()) {
-        let name = instance.interface.as_str();
-        let differs = |other: &&Instance| other.is_same(instance) && other.interface != name;
-        if let Some(other) = instances[at..].iter().find(differs) {
-            let text = format!(
-                "the interface is {name} here and {} at {}: each node takes the one in the network of the address. Its link is not watched",
-                other.interface, other.place
-            );
-            plan.say(Kind::Differs, &instance.place, text);
-        }
-        let is_one = !instances.iter().any(|other| differs(&other));
-        if is_one && instance.needs_interface && !own.contains(&name) {
-            own.push(name);
+    /// Reports the definitions that no instance tracks.
+    pub(super) fn finish(&self, plan: &mut Plan) {
+        let unused = self.definitions.iter().filter(|(key, _)| !self.used.contains(*key));
+        for definition in unused.flat_map(|(_, sides)| sides) {
+            let text = format!("'{}': no instance tracks it", definition.name);
+            plan.say(Kind::Left, &definition.place, text);
         }
     }
-    own
-}
-
-/// Lets a group depend on an attribute that is 1 while all is well.
-fn rule(group: &str, attribute: &str, weight: i32, plan: &mut Plan) {
-    let fails = format!("not_defined {attribute} or {attribute} ne 1");
-    let (score, when) = match weight {
-        0 => ("-INFINITY".to_owned(), fails),
-        1.. => (weight.to_string(), format!("{attribute} eq 1")),
-        _ => (weight.to_string(), fails),
-    };
-    plan.run(
-        Command::new("constraint location")
-            .words([group, "rule"])
-            .option("score", score)
-            .word(when),
-    );
 }

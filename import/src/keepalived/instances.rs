@@ -1,49 +1,45 @@
-//! The part of keepalived.conf about addresses: VRRP instances and what they watch.
+//! A `vrrp_instance` or a `vrrp_sync_group` in the file of one node.
 
+use super::Origin;
+use super::addresses::{self, VirtualAddress};
 use super::blocks::Entry;
+use super::commands::{NOTIFY_KEYS, Notifications, read_notify};
 use super::keys::meant;
+use super::routes::Route;
+use super::tracking::{self, Subject, Tracked};
+use super::values::{number, report_surplus};
 use crate::plan::{Kind, Place, Plan};
-use crate::service::{Address, is_ip, prefix};
+use crate::service::milliseconds;
+
+/// The priority of the address owner.
+pub(super) const OWNER: i32 = 255;
 
 /// An instance on one node.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Instance {
+    pub(super) origin: Origin,
     pub(super) place: Place,
-    pub(super) node: Option<String>,
     pub(super) name: String,
     pub(super) interface: String,
     pub(super) router_id: String,
     pub(super) is_master: bool,
     pub(super) priority: i32,
-    pub(super) stays: bool,
+    pub(super) nopreempt: bool,
+    pub(super) preempt_delay_ms: u64,
     pub(super) advert_ms: u64,
-    pub(super) addresses: Vec<Address>,
-    pub(super) routes: Vec<Vec<(&'static str, String)>>,
-    /// Scripts, processes and interfaces with their weights.
+    pub(super) addresses: Vec<VirtualAddress>,
+    pub(super) routes: Vec<Route>,
+    /// The contents of the `track_…` blocks, and the interfaces that the instance needs.
     pub(super) tracked: Vec<Tracked>,
-    /// Whether the address leaves a node when its own interface is lost there.
-    pub(super) needs_interface: bool,
+    pub(super) notifications: Notifications,
     pub(super) own_address: Option<String>,
 }
 
-/// Something that an instance watches.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Tracked {
-    pub(super) place: Place,
-    pub(super) name: String,
-    pub(super) weight: Option<i32>,
-    pub(super) is_interface: bool,
-}
-
 /// Keys that need nothing here, with the reason.
-pub(super) const LEFT: [(&str, &str); 15] = [
-    ("state", "only said how the instance began"),
+const LEFT: [(&str, &str); 12] = [
     ("authentication", "the cluster makes its own key, and the old password is not used"),
     ("virtual_rules", "rules for routes are settings of the network"),
-    ("preempt_delay", "a node that returns is joined before it gets anything"),
     ("unicast_peer", "the cluster has its own links"),
-    ("track_file", "has no counterpart"),
-    ("track_bfd", "has no counterpart"),
     ("use_vmac", "the address moves without its hardware address"),
     ("vmac_xmit_base", "the address moves without its hardware address"),
     ("accept", "the address takes connections by itself"),
@@ -51,238 +47,181 @@ pub(super) const LEFT: [(&str, &str); 15] = [
     ("strict_mode", "the cluster has its own protocol"),
     ("native_ipv6", "the cluster has its own protocol"),
     ("debug", "the cluster logs to the journal"),
-    ("promote_secondaries", "has no counterpart"),
+    ("smtp_alert", "mail is sent about each change"),
+    (
+        "notify_master_rx_lower_pri",
+        "the cluster sends no advertisements, so this script is never called",
+    ),
 ];
 
-/// Reads an instance.
-pub(super) fn read(block: &Entry, node: Option<&str>, plan: &mut Plan) -> Instance {
-    let mut instance = Instance {
-        place: block.place.clone(),
-        node: node.map(str::to_owned),
-        name: block.value().to_owned(),
-        priority: 100,
-        advert_ms: 1_000,
-        needs_interface: true,
-        ..Instance::default()
-    };
-    let entries = meant(block, plan);
-    if let Some(interface) = entries.iter().find(|entry| entry.key == "interface") {
-        interface.value().clone_into(&mut instance.interface);
-    }
-    for entry in &entries {
-        instance.take(entry, plan);
-    }
-    instance.forget_own_weight(plan);
-    if instance.addresses.is_empty() {
-        plan.say(Kind::Unread, &block.place, format!("'{}' has no address", instance.name));
-    }
-    instance
-}
-
 impl Instance {
-    /// Leaves out what `track_interface` says of the own interface: without that there is no address anyway.
-    fn forget_own_weight(&mut self, plan: &mut Plan) {
-        if !self.needs_interface {
-            return;
+    pub(super) fn read(block: &Entry, origin: &Origin, plan: &mut Plan) -> Self {
+        let mut instance = Self {
+            origin: origin.clone(),
+            place: block.place.clone(),
+            name: block.value().to_owned(),
+            advert_ms: 1_000,
+            ..Self::default()
+        };
+        report_surplus(block.values.get(1..).unwrap_or_default(), &block.place, plan);
+        let entries = meant(block, plan);
+        if let Some(interface) = entries.iter().find(|entry| entry.key == "interface") {
+            interface.value().clone_into(&mut instance.interface);
         }
-        let interface = self.interface.clone();
-        for own in self.tracked.extract_if(.., |t| t.is_interface && t.name == interface) {
-            if let Some(weight) = own.weight.filter(|weight| *weight != 0) {
+        for entry in &entries {
+            instance.take(entry, plan);
+        }
+        if instance.priority == 0 {
+            instance.priority = if instance.is_master { OWNER } else { 100 };
+        }
+        instance.drop_ineffective_preemption(plan);
+        let needs_interface = !entries.iter().any(|entry| entry.key == "dont_track_primary");
+        instance.track_needed_interfaces(needs_interface, plan);
+        if instance.addresses.is_empty() {
+            plan.say(Kind::Unread, &block.place, format!("'{}' has no address", instance.name));
+        }
+        instance
+    }
+
+    fn drop_ineffective_preemption(&mut self, plan: &mut Plan) {
+        let reason = match self.priority {
+            OWNER => "priority 255",
+            _ if self.is_master => "state MASTER",
+            _ => return,
+        };
+        let set = [("nopreempt", self.nopreempt), ("preempt_delay", self.preempt_delay_ms > 0)];
+        for (key, _) in set.into_iter().filter(|(_, is_set)| *is_set) {
+            let text = format!("{key} is left out, because keepalived ignored it with {reason}");
+            plan.say(Kind::Corrected, &self.place, text);
+        }
+        (self.nopreempt, self.preempt_delay_ms) = (false, 0);
+    }
+
+    /// Tracks the instance's own interface, and those of its addresses and routes. Their loss is always a fault.
+    fn track_needed_interfaces(&mut self, needs_own: bool, plan: &mut Plan) {
+        let of_addresses = self.addresses.iter().filter(|line| !line.is_untracked);
+        let of_addresses = of_addresses.filter_map(|line| line.address.interface.as_deref());
+        let others = of_addresses.chain(self.routes.iter().filter_map(Route::tracked_interface));
+        let mut needed: Vec<&str> = others.filter(|name| *name != self.interface).collect();
+        needed.sort_unstable();
+        needed.dedup();
+        if needs_own && !self.interface.is_empty() {
+            needed.insert(0, &self.interface);
+        }
+        let is_needed = |tracked: &mut Tracked| {
+            tracked.subject == Subject::Interface && needed.contains(&tracked.name.as_str())
+        };
+        for tracked in self.tracked.extract_if(.., is_needed) {
+            if let Some(weight) = tracked.weight.filter(|weight| *weight != 0) {
                 let text = format!(
-                    "weight {weight}: the address leaves a node that loses {interface}, the interface of the instance, whatever the weight is"
+                    "weight {weight}: the instance needs {}, so its addresses leave a node that loses it, whatever the weight is",
+                    tracked.name
                 );
-                plan.say(Kind::Left, &own.place, text);
+                plan.say(Kind::Left, &tracked.place, text);
             }
         }
+        self.tracked.splice(0..0, needed.iter().map(|name| Tracked::interface(name, &self.place)));
     }
 
     fn take(&mut self, entry: &Entry, plan: &mut Plan) {
-        let (place, value) = (&entry.place, entry.value());
-        if let Some((_, why)) = LEFT.iter().find(|(name, _)| *name == entry.key) {
-            self.is_master |= entry.key == "state" && value.to_lowercase().starts_with("mas");
-            plan.say(Kind::Left, place, format!("{}: {why}", entry.key));
-            return;
+        let (key, place, value) = (entry.key.as_str(), &entry.place, entry.value());
+        if let Some((_, why)) = LEFT.iter().find(|(name, _)| *name == key) {
+            return plan.say(Kind::Left, place, format!("{key}: {why}"));
         }
-        match entry.key.as_str() {
-            "interface" => {}
-            "dont_track_primary" => self.needs_interface = false,
-            "virtual_router_id" => value.clone_into(&mut self.router_id),
-            "nopreempt" => self.stays = true,
-            "preempt" => self.stays = false,
-            "priority" => match value.parse() {
-                Ok(priority @ 1..=255) => self.priority = priority,
-                _ => {
-                    let text =
-                        format!("priority {value} is not from 1 to 255: keepalived took 100");
+        if let Some(subject) = Subject::of_list(key) {
+            return self.tracked.extend(tracking::read(entry, subject, plan));
+        }
+        let mut time = || {
+            let ms = milliseconds(value, 1_000.0);
+            if ms.is_none() {
+                plan.say(Kind::Unread, place, format!("{key} '{value}' is no time"));
+            }
+            ms
+        };
+        match key {
+            "interface" | "dont_track_primary" => {}
+            "state" => {
+                self.is_master = value == "MASTER";
+                if !self.is_master && value != "BACKUP" {
+                    let text = format!("state '{value}' is read as BACKUP, as keepalived did");
                     plan.say(Kind::Corrected, place, text);
                 }
-            },
-            "advert_int" => match crate::service::milliseconds(value, 1_000.0) {
-                Some(ms) if ms > 0 => self.advert_ms = ms,
-                _ => plan.say(Kind::Unread, place, format!("advert_int '{value}' is no time")),
-            },
+            }
+            "virtual_router_id" => value.clone_into(&mut self.router_id),
+            "nopreempt" => self.nopreempt = true,
+            "preempt" => self.nopreempt = false,
+            "preempt_delay" => self.preempt_delay_ms = time().unwrap_or(0),
+            "advert_int" => self.advert_ms = time().filter(|ms| *ms > 0).unwrap_or(1_000),
+            "priority" => self.priority = number(entry, 1..=OWNER, plan).unwrap_or(100),
             "virtual_ipaddress" | "virtual_ipaddress_excluded" => {
                 for line in &entry.inside {
-                    self.addresses(line, plan);
+                    self.addresses.extend(addresses::read(line, &self.interface, plan));
                 }
             }
             "virtual_routes" => {
-                self.routes.extend(entry.inside.iter().filter_map(|line| route(line, plan)));
-            }
-            "track_script" | "track_process" | "track_interface" => {
-                self.track_all(entry, plan);
+                self.routes.extend(entry.inside.iter().filter_map(|line| Route::read(line, plan)));
             }
             "unicast_src_ip" | "mcast_src_ip" => self.own_address = Some(value.to_owned()),
-            key if key.starts_with("notify") => notify(key, place, plan),
-            "smtp_alert" => {
-                plan.say(Kind::Left, place, "smtp_alert: mail is sent about each change")
+            _ if NOTIFY_KEYS.contains(&key) => {
+                read_notify(entry, &self.origin.script_user, &mut self.notifications, plan);
             }
-            key if key.starts_with("garp") => {
+            _ if key.starts_with("garp") => {
                 plan.say(Kind::Left, place, format!("{key}: an address announces itself"));
             }
-            key if key.starts_with("lvs_sync") => {
+            _ if key.starts_with("lvs_sync") => {
                 crate::balancer::copy_connections(Some(value), None, plan);
             }
-            key => plan.say(Kind::Left, place, format!("{key}: has no counterpart")),
-        }
-    }
-
-    /// Reads `IP[/PREFIX] [brd IP] [dev INTERFACE] [scope …] [label INTERFACE:LABEL]`.
-    fn addresses(&mut self, line: &Entry, plan: &mut Plan) {
-        let mut words = std::iter::once(&line.key).chain(&line.values).peekable();
-        while let Some(word) = words.next() {
-            let value = |words: &mut dyn Iterator<Item = &String>| words.next().cloned();
-            let known = ["brd", "broadcast", "dev", "label", "scope"];
-            let near = model::nearest(word, known);
-            let last = self.addresses.last_mut();
-            let (ip, mask) = word.split_once('/').unwrap_or((word, "32"));
-            if is_ip(ip) {
-                let mask = if ip.contains(':') && !word.contains('/') { "128" } else { mask };
-                let interface = Some(self.interface.clone()).filter(|name| !name.is_empty());
-                let prefix = prefix(ip, mask);
-                if prefix.is_none() {
-                    plan.say(Kind::Unread, &line.place, format!("'{mask}' is no prefix length"));
-                }
-                let address =
-                    Address { ip: ip.to_owned(), prefix, interface, ..Address::default() };
-                self.addresses.push(address);
-                continue;
-            }
-            match (near, last) {
-                (Some("brd" | "broadcast"), Some(last)) => last.broadcast = value(&mut words),
-                (Some("dev"), Some(last)) => last.interface = value(&mut words),
-                (Some("label"), Some(last)) => {
-                    let label = value(&mut words).unwrap_or_default();
-                    last.label = label.split_once(':').map(|(_, label)| label.to_owned());
-                }
-                (Some("scope"), Some(_)) => {
-                    value(&mut words);
-                }
-                _ => {
-                    let text = format!("'{word}' is no address");
-                    plan.say(Kind::Unread, &line.place, text);
-                }
-            }
-            if near.is_some_and(|near| near != word.as_str()) {
-                let text = format!("'{word}' is read as '{}'", near.unwrap_or_default());
-                plan.say(Kind::Corrected, &line.place, text);
-            }
-        }
-    }
-
-    /// Adds all that a `track_…` block names.
-    pub(super) fn track_all(&mut self, block: &Entry, plan: &mut Plan) {
-        for line in &block.inside {
-            let is_list = line.place == block.place;
-            self.track(line, is_list, block.key == "track_interface", plan);
-        }
-    }
-
-    /// Reads `NAME [weight N]`, also where the blank between them is missing. A list that stands on one line may have
-    /// several; on a line of its own, what follows is a remark.
-    fn track(&mut self, line: &Entry, is_list: bool, is_interface: bool, plan: &mut Plan) {
-        let words = std::iter::once(&line.key).chain(&line.values);
-        let mut words = words.map(String::as_str).peekable();
-        while let Some(word) = words.next() {
-            let mut name = word;
-            let mut has_weight = words.next_if_eq(&"weight").is_some();
-            if let Some(start) = name.strip_suffix("weight").filter(|start| !start.is_empty()) {
-                let text = format!("'{name}' is read as '{start} weight'");
-                plan.say(Kind::Corrected, &line.place, text);
-                name = start;
-                has_weight = true;
-            }
-            let written = if has_weight { words.next() } else { None };
-            let weight = written.and_then(|text| text.parse().ok());
-            if has_weight && weight.is_none() {
-                let text = format!("weight '{}' is no number", written.unwrap_or_default());
-                plan.say(Kind::Unread, &line.place, text);
-            }
-            if words.next_if_eq(&"reverse").is_some() {
-                let text =
-                    format!("reverse: '{name}' counts when it fails, which has no counterpart");
-                plan.say(Kind::Unread, &line.place, text);
-            }
-            let (place, name) = (line.place.clone(), name.to_owned());
-            self.tracked.push(Tracked { place, name, weight, is_interface });
-            if !is_list {
-                break;
-            }
+            _ => report_unsupported(entry, plan),
         }
     }
 }
 
-/// Says what to do with a script that is called when the state changes. Its text may hold secrets.
-pub(super) fn notify(key: &str, place: &Place, plan: &mut Plan) {
-    let when = match key {
-        "notify_master" => "when the address starts on a node",
-        "notify_backup" | "notify_stop" => "when it stops there",
-        "notify_fault" => "when something fails",
-        "notify_up" | "notify_down" => "when a real server changes",
-        _ => "with each change",
-    };
-    let advice = match key {
-        "notify_master" | "notify_backup" | "notify_stop" => {
-            "Make a systemd unit of what is started and stopped there, and add it behind the address: 'pcs resource create NAME systemd:NAME group GROUP --future'"
-        }
-        _ => {
-            "An alert is called with each change, and CRM_alert_task and CRM_alert_rsc tell which: adapt the script, then 'pcs alert create path=SCRIPT'"
-        }
-    };
-    plan.say(Kind::Todo, place, format!("{key}: this script was called {when}. {advice}"));
+/// A sync group on one node.
+#[derive(Clone, Debug, Default)]
+pub(super) struct SyncGroup {
+    pub(super) origin: Origin,
+    pub(super) place: Place,
+    pub(super) name: String,
+    pub(super) members: Vec<String>,
+    pub(super) tracked: Vec<Tracked>,
+    /// Whether the weighted scripts and files of the members count.
+    pub(super) allows_weights: bool,
+    pub(super) notifications: Notifications,
 }
 
-/// Reads a route as `ip route` has it; none where it leads nowhere.
-fn route(line: &Entry, plan: &mut Plan) -> Option<Vec<(&'static str, String)>> {
-    if ["blackhole", "unreachable", "prohibit", "throw"].contains(&line.key.as_str()) {
-        let text = format!("{}: such a route belongs to the settings of the network", line.key);
-        plan.say(Kind::Left, &line.place, text);
-        return None;
-    }
-    let mut options = Vec::new();
-    let mut words = std::iter::once(&line.key).chain(&line.values);
-    let mut left = Vec::new();
-    while let Some(word) = words.next() {
-        let name = match word.as_str() {
-            "via" | "gw" | "nexthop" | "or" => "gateway",
-            "dev" => "device",
-            "src" => "source",
-            "table" => "table",
-            "to" => "destination",
-            _ if !options.iter().any(|(name, _)| *name == "destination") => {
-                options.push(("destination", word.clone()));
-                continue;
+impl SyncGroup {
+    pub(super) fn read(block: &Entry, origin: &Origin, plan: &mut Plan) -> Self {
+        let (origin, place, name) = (origin.clone(), block.place.clone(), block.value().to_owned());
+        let mut group = Self { origin, place, name, ..Self::default() };
+        report_surplus(block.values.get(1..).unwrap_or_default(), &block.place, plan);
+        for entry in meant(block, plan) {
+            match (entry.key.as_str(), Subject::of_list(&entry.key)) {
+                (_, Some(subject)) => group.tracked.extend(tracking::read(&entry, subject, plan)),
+                ("group", _) => {
+                    let lines = entry.inside.iter();
+                    let inside =
+                        lines.flat_map(|line| std::iter::once(&line.key).chain(&line.values));
+                    group.members.extend(inside.chain(&entry.values).cloned());
+                }
+                ("global_tracking" | "sync_group_tracking_weight", _) => {
+                    group.allows_weights = true
+                }
+                (key, _) if NOTIFY_KEYS.contains(&key) => {
+                    read_notify(&entry, &group.origin.script_user, &mut group.notifications, plan);
+                }
+                _ => report_unsupported(&entry, plan),
             }
-            _ => {
-                left.push(word.as_str());
-                continue;
-            }
-        };
-        options.extend(words.next().map(|value| (name, value.clone())));
+        }
+        group
     }
-    if !left.is_empty() {
-        let text = format!("{}: routes of the cluster do not have this", left.join(" "));
-        plan.say(Kind::Left, &line.place, text);
+}
+
+fn report_unsupported(entry: &Entry, plan: &mut Plan) {
+    match entry.key.as_str() {
+        "track_bfd" => {
+            let text = "track_bfd: nothing watches BFD sessions, so their loss moves no address; track a script instead";
+            plan.say(Kind::Unread, &entry.place, text);
+        }
+        key => plan.say(Kind::Left, &entry.place, format!("{key}: has no counterpart")),
     }
-    Some(options)
 }

@@ -56,6 +56,9 @@ const BLOCKS: &[(&str, &[&str])] = &[
             "checker_no_swap",
             "dynamic_interfaces",
             "vrrp_notify_fifo",
+            "notify_fifo",
+            "startup_script",
+            "shutdown_script",
         ],
     ),
     (
@@ -64,8 +67,19 @@ const BLOCKS: &[(&str, &[&str])] = &[
     ),
     (
         "vrrp_track_process",
-        &["process", "quorum", "weight", "delay", "full_command", "param_match"],
+        &[
+            "process",
+            "quorum",
+            "quorum_max",
+            "weight",
+            "delay",
+            "fork_delay",
+            "terminate_delay",
+            "full_command",
+            "param_match",
+        ],
     ),
+    ("vrrp_track_file", &["file", "weight", "init_file"]),
     (
         "vrrp_sync_group",
         &[
@@ -79,7 +93,12 @@ const BLOCKS: &[(&str, &[&str])] = &[
             "track_script",
             "track_interface",
             "track_process",
+            "track_file",
+            "track_bfd",
             "global_tracking",
+            "sync_group_tracking_weight",
+            "notify_deleted",
+            "notify_priority_changes",
         ],
     ),
     (
@@ -127,6 +146,14 @@ const BLOCKS: &[(&str, &[&str])] = &[
             "lvs_sync_daemon_interface",
             "lvs_sync_daemon_inteface",
             "promote_secondaries",
+            "notify_deleted",
+            "notify_master_rx_lower_pri",
+            "notify_priority_changes",
+            "garp_lower_prio_delay",
+            "garp_lower_prio_repeat",
+            "check_unicast_src",
+            "skip_check_adv_addr",
+            "linkbeat_use_polling",
         ],
     ),
     ("authentication", &["auth_type", "auth_pass"]),
@@ -240,6 +267,38 @@ pub(super) const TOP: [&str; 14] = [
     "linkbeat_interfaces",
 ];
 
+/// Keys of the VRRP blocks that have no value.
+const NO_VALUE: [&str; 7] = [
+    "nopreempt",
+    "preempt",
+    "dont_track_primary",
+    "init_fail",
+    "full_command",
+    "virtual_ipaddress",
+    "virtual_routes",
+];
+
+/// Keys of the VRRP blocks that have one value.
+const ONE_VALUE: [&str; 17] = [
+    "state",
+    "priority",
+    "preempt_delay",
+    "interface",
+    "virtual_router_id",
+    "advert_int",
+    "unicast_src_ip",
+    "mcast_src_ip",
+    "interval",
+    "timeout",
+    "rise",
+    "fall",
+    "quorum_max",
+    "delay",
+    "param_match",
+    "file",
+    "notification_email_from",
+];
+
 /// Returns the keys of a block.
 pub(super) fn of(block: &str) -> &'static [&'static str] {
     BLOCKS.iter().find(|(name, _)| *name == block).map_or(&[], |(_, keys)| keys)
@@ -260,22 +319,29 @@ pub(super) fn ends(open: &[String], word: &str) -> bool {
 }
 
 /// Splits an entry in which several keys stand behind each other on one line.
-pub(super) fn apart(block: &str, entry: Entry) -> Vec<Entry> {
+pub(super) fn apart(block: &str, mut entry: Entry) -> Vec<Entry> {
     let keys = of(block);
-    let is_key = |word: &String| keys.contains(&word.as_str());
-    let Some(at) = entry.values.iter().position(is_key).filter(|at| *at > 0) else {
+    // The words of a command are no keys.
+    if ["script", "process", "misc_path"].contains(&entry.key.as_str()) && !entry.is_inline {
         return vec![entry];
-    };
-    let mut rest = entry.values[at..].iter().cloned();
-    let next = Entry {
-        place: entry.place.clone(),
-        key: rest.next().unwrap_or_default(),
-        values: rest.collect(),
-        inside: Vec::new(),
-    };
-    let first = Entry { values: entry.values[..at].to_vec(), ..entry };
-    let mut all = vec![first];
-    all.extend(apart(block, next));
+    }
+    let words = std::mem::take(&mut entry.values);
+    let mut all = vec![entry];
+    for word in words {
+        let Some(last) = all.last_mut() else { break };
+        let is_complete = !last.values.is_empty() || NO_VALUE.contains(&last.key.as_str());
+        if is_complete && keys.contains(&word.as_str()) {
+            let (place, is_inline) = (last.place.clone(), last.is_inline);
+            all.push(Entry { place, key: word, is_inline, ..Entry::default() });
+        } else {
+            last.values.push(word);
+        }
+    }
+    // A block behind the line belongs to the last key that opens one.
+    let inside = std::mem::take(&mut all[0].inside);
+    let is_block = |entry: &Entry| BLOCKS.iter().any(|(name, _)| *name == entry.key);
+    let owner = all.iter().rposition(is_block).unwrap_or(0);
+    all[owner].inside = inside;
     all
 }
 
@@ -304,6 +370,10 @@ pub(super) fn meant(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
             let text = format!("{key}: '{value}' is a placeholder, not a value");
             plan.say(Kind::Unread, &entry.place, text);
             continue;
+        }
+        if NO_VALUE.contains(&key) || ONE_VALUE.contains(&key) {
+            let surplus = entry.values.get(usize::from(ONE_VALUE.contains(&key))..);
+            super::values::report_surplus(surplus.unwrap_or_default(), &entry.place, plan);
         }
         entries.push(Entry { key: key.to_owned(), ..entry.clone() });
     }

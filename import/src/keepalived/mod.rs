@@ -1,51 +1,71 @@
 //! keepalived.conf: floating addresses with what they depend on, and virtual servers.
 
+mod addresses;
 mod blocks;
 mod checks;
+mod commands;
+mod definitions;
+mod groups;
 mod instances;
 mod keys;
+mod placement;
+mod routes;
 mod scripts;
 mod servers;
+mod tracking;
+mod values;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use crate::balancer::VirtualServer;
-use crate::plan::{Command, Kind, Place, Plan};
-use crate::service::{self, MONITOR, Mail};
+use crate::plan::{Kind, Place, Plan};
+use crate::service::{self, Mail};
 use crate::{File, Format, Names};
 use blocks::Entry;
 pub(crate) use blocks::includes;
-use checks::Script;
-use instances::{Instance, Tracked};
+use definitions::Definition;
+use groups::Group;
+use instances::{Instance, SyncGroup};
 pub(crate) use scripts::named as scripts_named;
+use tracking::Subject;
 
-/// What keeps an instance on its node where `nopreempt` did: more than any difference of priorities.
-const STICKINESS: u32 = 1_000;
+/// A cluster has no more nodes, so no instance has more sides.
+const NODES_MAX: usize = 32;
 
-/// What the files of all nodes say.
+/// A misspelled name is compared with this many others, so that the time stays in proportion to the input.
+const SUGGESTIONS_MAX: usize = 100;
+
+/// The file of one node, with the files that it includes.
+#[derive(Clone, Debug, Default)]
+struct Origin {
+    /// Its position among the files of all nodes.
+    file: usize,
+    node: Option<String>,
+    /// `USER` or `USER GROUP` for scripts that name none; empty for root.
+    script_user: String,
+}
+
+/// The contents of the files of all nodes.
 #[derive(Debug, Default)]
 struct Config {
     mail: Mail,
-    scripts: Vec<Script>,
-    /// Names of instances that move together, and the name of each such set.
-    together: BTreeMap<String, String>,
+    definitions: BTreeMap<checks::Key, Vec<Definition>>,
+    sync_groups: Vec<SyncGroup>,
     instances: Vec<Instance>,
-    /// What sets of instances watch together, by their names.
-    tracked: Vec<(String, Tracked)>,
     servers: Vec<VirtualServer>,
+    /// The position in `servers` of each address and protocol.
+    server_positions: BTreeMap<(String, Option<String>), usize>,
 }
 
 /// Imports the files of all nodes.
 pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     let own: Vec<File> =
         files.iter().filter(|file| file.format == Format::Keepalived).cloned().collect();
-    let is_included = |file: &File| {
-        own.iter().any(|other| {
-            other.name != file.name
-                && blocks::included(other, &own).iter().any(|known| known.name == file.name)
-        })
-    };
-    let main: Vec<&File> = own.iter().filter(|file| !is_included(file)).collect();
+    let included = own.iter().flat_map(|file| blocks::included(file, &own));
+    let included: BTreeSet<&str> = included.map(|file| file.name.as_str()).collect();
+    let main: Vec<&File> =
+        own.iter().filter(|file| !included.contains(file.name.as_str())).collect();
     let Some(first) = main.first() else {
         if let Some(file) = own.first() {
             let text = "no file is the first: they include each other";
@@ -54,24 +74,48 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         return;
     };
     let mut config = Config::default();
-    for file in &main {
-        config.take(file, &own, plan);
+    let mut nodes: Vec<String> = Vec::new();
+    for (at, file) in main.iter().enumerate() {
+        // Several files of one node are parts of one configuration.
+        let of_node = main.iter().position(|other| file.node.is_some() && other.node == file.node);
+        config.take(file, of_node.unwrap_or(at), &own, plan);
+        nodes.extend(file.node.clone().filter(|_| of_node == Some(at)));
     }
-    form_cluster(&config, &main, names, plan);
+    let groups = groups::build(std::mem::take(&mut config.instances), &config.sync_groups, plan);
+    form_cluster(&groups, &main, &nodes, names, plan);
     plan.has_no_fencing(&first.place(0));
-    let mut checks = checks::Checks::new(&config.scripts, files);
-    let mut servers = std::mem::take(&mut config.servers);
-    for (group, instances) in config.groups(plan) {
-        create(&group, &instances, &mut servers, plan);
-        if !plan.has_members(&group) {
-            continue;
+    let mut servers = BTreeMap::<Option<IpAddr>, Vec<VirtualServer>>::new();
+    let mut strays = Vec::new();
+    for server in std::mem::take(&mut config.servers) {
+        match server.ip().map(str::parse).transpose() {
+            Ok(ip) => servers.entry(ip).or_default().push(server),
+            Err(_) => strays.push(server),
         }
-        let stays = instances.iter().any(|instance| instance.stays);
-        service::stays(&group, if stays { STICKINESS } else { 0 }, plan);
-        checks.create(&group, &instances, plan);
-        prefer(&group, &instances, plan);
     }
-    for server in servers {
+    let mut checks = checks::Checks::new(&config.definitions, files);
+    let mut taken = BTreeSet::new();
+    for group in &groups {
+        if plan.is_full() {
+            return;
+        }
+        let id = plan.id(&group.name);
+        let members = group.members.iter();
+        let ips: Vec<IpAddr> =
+            members.flat_map(|sides| addresses::create(&id, sides, &mut taken, plan)).collect();
+        for sides in &group.members {
+            routes::create(&id, sides, plan);
+        }
+        // The first group gets the servers of firewall marks.
+        for ip in ips.into_iter().map(Some).chain([None]) {
+            for server in servers.remove(&ip).unwrap_or_default() {
+                server.create(Some(&id), plan);
+            }
+        }
+        if plan.has_members(&id) {
+            placement::create(&id, group, &nodes, &mut checks, plan);
+        }
+    }
+    for server in servers.into_values().flatten().chain(strays) {
         if server.create(None, plan) && server.ip().is_some() {
             let text = format!(
                 "no instance has the address of {}: the cluster brings it, and nothing else may configure it any more",
@@ -81,76 +125,93 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         }
     }
     checks.finish(plan);
+    plan.at(&first.place(0));
     config.mail.create(plan);
 }
 
+/// Returns the blocks of a file with the keys that are meant, and reports the others.
+fn top_blocks(entries: Vec<Entry>, plan: &mut Plan) -> Vec<Entry> {
+    let mut blocks = Vec::new();
+    for entry in entries {
+        let known = keys::TOP.iter().chain(&["track_file"]).find(|key| **key == entry.key).copied();
+        let Some(key) = known.or_else(|| model::nearest(&entry.key, keys::TOP)) else {
+            let text = format!("'{}' is no block of keepalived.conf", entry.key);
+            plan.say(Kind::Unread, &entry.place, text);
+            continue;
+        };
+        if key != entry.key {
+            let text = format!("'{}' is read as '{key}', which keepalived did not", entry.key);
+            plan.say(Kind::Corrected, &entry.place, text);
+        }
+        // Inside an instance, a block of the newer name is a list.
+        let key = if key == "track_file" { "vrrp_track_file" } else { key };
+        blocks.push(Entry { key: key.to_owned(), ..entry });
+    }
+    blocks
+}
+
 impl Config {
-    fn take(&mut self, file: &File, all: &[File], plan: &mut Plan) {
-        let entries = blocks::read(file, all, plan);
-        let known_instances = self.instances.len();
-        let groups: Vec<&Entry> =
-            entries.iter().filter(|entry| entry.key == "virtual_server_group").collect();
-        for entry in &entries {
-            let known = keys::TOP.iter().find(|key| **key == entry.key).copied();
-            let key = known.or_else(|| model::nearest(&entry.key, keys::TOP));
-            if let Some(key) = key.filter(|key| *key != entry.key) {
-                let text = format!("'{}' is read as '{key}', which keepalived did not", entry.key);
-                plan.say(Kind::Corrected, &entry.place, text);
-            }
-            let block = Entry { key: key.unwrap_or(&entry.key).to_owned(), ..entry.clone() };
-            match key {
-                Some("global_defs") => self.global(&block, plan),
-                Some("vrrp_script" | "vrrp_track_process") => {
-                    let is_late = self.instances.len() > known_instances;
-                    let script = Script::read(&block, is_late, plan);
-                    match self.scripts.iter().find(|known| known.name == script.name) {
-                        None => self.scripts.push(script),
-                        Some(known) if !known.is_same(&script) => {
-                            let text = format!(
-                                "'{}' is defined differently at {}: that definition is used on all nodes",
-                                script.name, known.place
-                            );
-                            plan.say(Kind::Unread, &script.place, text);
-                        }
-                        Some(_) => {}
-                    }
-                }
-                Some("vrrp_sync_group") => self.sync_group(&block, plan),
-                Some("vrrp_instance") => {
-                    self.instances.push(instances::read(&block, file.node.as_deref(), plan));
-                }
-                Some("virtual_server") => {
-                    for server in servers::read(&block, &groups, None, plan) {
+    fn take(&mut self, file: &File, position: usize, all: &[File], plan: &mut Plan) {
+        let blocks = top_blocks(blocks::read(file, all, plan), plan);
+        let script_user = plan.facts.script_user.clone().unwrap_or_default();
+        let mut origin = Origin { file: position, node: file.node.clone(), script_user };
+        let with_key = |key: &'static str| blocks.iter().filter(move |block| block.key == key);
+        for block in with_key("global_defs") {
+            self.global(block, &mut origin, plan);
+        }
+        let server_groups: Vec<&Entry> = with_key("virtual_server_group").collect();
+        for block in &blocks {
+            match block.key.as_str() {
+                "global_defs" | "virtual_server_group" => {}
+                "vrrp_script" => self.define(block, Subject::Script, &origin, plan),
+                "vrrp_track_process" => self.define(block, Subject::Process, &origin, plan),
+                "vrrp_track_file" => self.define(block, Subject::File, &origin, plan),
+                "vrrp_sync_group" => self.sync_groups.push(SyncGroup::read(block, &origin, plan)),
+                "vrrp_instance" => self.instances.push(Instance::read(block, &origin, plan)),
+                "virtual_server" => {
+                    let user = Some(origin.script_user.as_str()).filter(|user| !user.is_empty());
+                    for server in servers::read(block, &server_groups, user, plan) {
                         self.server(server, plan);
                     }
                 }
-                Some("virtual_server_group") => {}
-                Some("vrrp_track_file") => {
-                    let text =
-                        "vrrp_track_file: has no counterpart; a vrrp_script can look at the file";
-                    plan.say(Kind::Left, &block.place, text);
-                }
-                Some(key) => {
+                key => {
                     let text =
                         format!("{key}: belongs to the settings of the network, and never moved");
                     plan.say(Kind::Left, &block.place, text);
                 }
-                None => {
-                    let text = format!("'{}' is no block of keepalived.conf", entry.key);
-                    plan.say(Kind::Unread, &entry.place, text);
+            }
+        }
+    }
+
+    fn define(&mut self, block: &Entry, subject: Subject, origin: &Origin, plan: &mut Plan) {
+        let definition = Definition::read(block, subject, origin, plan);
+        let sides = self.definitions.entry((subject, definition.name.clone())).or_default();
+        let is_in_file = |tracked: &Instance| tracked.origin.file == origin.file;
+        match sides.iter().find(|known| known.origin.file == origin.file) {
+            Some(known) if known.has_effect_of(&definition) => {}
+            Some(known) => {
+                let text = format!(
+                    "'{}' is defined differently at {}: that definition is used",
+                    known.name, known.place
+                );
+                plan.say(Kind::Unread, &block.place, text);
+            }
+            None => {
+                if self.instances.last().is_some_and(is_in_file) {
+                    let text = "stands below an instance, for which keepalived did not find it: it counts now";
+                    plan.say(Kind::Corrected, &block.place, text);
                 }
+                sides.push(definition);
             }
         }
     }
 
     /// Adds a virtual server; the file of the other node has the same.
     fn server(&mut self, server: VirtualServer, plan: &mut Plan) {
-        let is_same = |known: &&VirtualServer| {
-            known.address == server.address && known.get("protocol") == server.get("protocol")
-        };
-        let Some(known) = self.servers.iter().find(is_same) else {
-            self.servers.push(server);
-            return;
+        let key = (server.address.clone(), server.get("protocol").map(str::to_owned));
+        let at = *self.server_positions.entry(key).or_insert(self.servers.len());
+        let Some(known) = self.servers.get(at) else {
+            return self.servers.push(server);
         };
         if known.options != server.options || known.servers != server.servers {
             let text = format!(
@@ -161,30 +222,48 @@ impl Config {
         }
     }
 
-    fn global(&mut self, block: &Entry, plan: &mut Plan) {
+    fn global(&mut self, block: &Entry, origin: &mut Origin, plan: &mut Plan) {
         for entry in keys::meant(block, plan) {
             match entry.key.as_str() {
                 "notification_email" => {
-                    let inside = entry.inside.iter().map(|line| &line.key);
-                    for address in inside.chain(&entry.values) {
-                        if !self.mail.to.contains(address) {
-                            self.mail.to.push(address.clone());
-                        }
-                    }
+                    let lines = entry.inside.iter();
+                    let inside =
+                        lines.flat_map(|line| std::iter::once(&line.key).chain(&line.values));
+                    let mut known: BTreeSet<String> = self.mail.to.iter().cloned().collect();
+                    let new = inside.chain(&entry.values).filter(|to| known.insert((*to).clone()));
+                    self.mail.to.extend(new.cloned());
                 }
-                "notification_email_from" => self.mail.from = Some(entry.value().to_owned()),
+                "notification_email_from" => {
+                    set_once(&mut self.mail.from, entry.value().to_owned(), &entry, plan)
+                }
                 "smtp_server" => {
-                    let port = entry.values.get(1).filter(|port| *port != "25");
-                    let host = entry.value().to_owned();
-                    self.mail.server = Some(match port {
-                        Some(port) => format!("{host}:{port}"),
-                        None => host,
-                    });
+                    values::report_surplus(
+                        entry.values.get(2..).unwrap_or_default(),
+                        &entry.place,
+                        plan,
+                    );
+                    let server = match entry.values.get(1).filter(|port| *port != "25") {
+                        Some(port) => service::endpoint(entry.value(), port),
+                        None => entry.value().to_owned(),
+                    };
+                    set_once(&mut self.mail.server, server, &entry, plan);
+                }
+                "script_user" => {
+                    origin.script_user = commands::user(&entry.values, &entry.place, plan)
+                }
+                "enable_script_security" => {
+                    let text = "enable_script_security: scripts run whoever may change them; let only root do so";
+                    plan.say(Kind::Differs, &entry.place, text);
                 }
                 "lvs_sync_daemon" => {
                     let mut words = entry.values.iter().skip_while(|word| *word != "id");
                     let id = words.nth(1).map(String::as_str);
                     crate::balancer::copy_connections(Some(entry.value()), id, plan);
+                }
+                key if key.ends_with("notify_fifo") || key.ends_with("_script") => {
+                    let text =
+                        format!("{key}: nothing writes to it or calls it; use a notify script");
+                    plan.say(Kind::Todo, &entry.place, text);
                 }
                 key => {
                     let text = format!("{key}: the cluster has its own protocol and settings");
@@ -193,149 +272,39 @@ impl Config {
             }
         }
     }
-
-    fn sync_group(&mut self, block: &Entry, plan: &mut Plan) {
-        for entry in keys::meant(block, plan) {
-            match entry.key.as_str() {
-                "group" => {
-                    let inside = entry
-                        .inside
-                        .iter()
-                        .flat_map(|line| std::iter::once(&line.key).chain(&line.values));
-                    for name in inside.chain(&entry.values) {
-                        self.together.insert(name.clone(), block.value().to_owned());
-                    }
-                }
-                "track_script" | "track_interface" | "track_process" => {
-                    let mut all = Instance::default();
-                    all.track_all(&entry, plan);
-                    let name = block.value();
-                    let tracked = all.tracked.into_iter();
-                    self.tracked.extend(tracked.map(|tracked| (name.to_owned(), tracked)));
-                }
-                key if key.starts_with("notify") => instances::notify(key, &entry.place, plan),
-                key => plan.say(Kind::Left, &entry.place, format!("{key}: has no counterpart")),
-            }
-        }
-    }
-
-    /// Returns the instances that move together, those of all nodes, with the id of their group.
-    fn groups(&self, plan: &mut Plan) -> Vec<(String, Vec<Instance>)> {
-        let mut groups: Vec<(String, Vec<Instance>)> = Vec::new();
-        for instance in &self.instances {
-            let name = self.together.get(&instance.name).unwrap_or(&instance.name);
-            let belongs = |group: &&mut (String, Vec<Instance>)| {
-                group.0 == *name || group.1.iter().any(|other| other.is_same(instance))
-            };
-            match groups.iter_mut().find(belongs) {
-                Some((_, members)) => members.push(instance.clone()),
-                None => groups.push((name.clone(), vec![instance.clone()])),
-            }
-        }
-        for (name, members) in &mut groups {
-            let of_all = self.tracked.iter().filter(|(group, _)| *group == *name);
-            if let Some(first) = members.first_mut() {
-                first.tracked.extend(of_all.map(|(_, tracked)| tracked.clone()));
-            }
-        }
-        groups.into_iter().map(|(name, members)| (plan.id(&name), members)).collect()
-    }
 }
 
-impl Instance {
-    /// Says whether this is another node's part of the same instance.
-    fn is_same(&self, other: &Self) -> bool {
-        let shares =
-            self.addresses.iter().any(|own| other.addresses.iter().any(|a| a.ip == own.ip));
-        self.router_id == other.router_id && (shares || self.interface == other.interface)
-    }
-}
-
-/// Creates addresses, routes and the virtual servers of these addresses.
-fn create(group: &str, instances: &[Instance], servers: &mut Vec<VirtualServer>, plan: &mut Plan) {
-    let mut created: Vec<&str> = Vec::new();
-    let addresses = || instances.iter().flat_map(|instance| &instance.addresses);
-    for address in addresses() {
-        if created.contains(&address.ip.as_str()) {
-            continue;
-        }
-        created.push(&address.ip);
-        let mut address = address.clone();
-        let mut same = addresses().filter(|other| other.ip == address.ip);
-        if same.any(|other| other.interface != address.interface) {
-            // the agent finds the one that is in the network of the address
-            address.interface = None;
-        }
-        address.create(group, plan);
-    }
-    let mut routes = Vec::new();
-    for route in instances.iter().flat_map(|instance| &instance.routes) {
-        if routes.contains(&route) {
-            continue;
-        }
-        routes.push(route);
-        let id = plan.id("route");
-        plan.run(
-            Command::new("resource create")
-                .words([id.as_str(), "ocf:heartbeat:Route"])
-                .options(route.iter().map(|(name, value)| (*name, value.clone())))
-                .words(["op", "monitor", MONITOR])
-                .in_group(group),
-        );
-    }
-    let is_here = |server: &VirtualServer| server.ip().is_none_or(|ip| created.contains(&ip));
-    for server in servers.extract_if(.., |server| is_here(server)) {
-        server.create(Some(group), plan);
-    }
-}
-
-/// Prefers nodes as the priorities did.
-fn prefer(group: &str, instances: &[Instance], plan: &mut Plan) {
-    let mut nodes: BTreeMap<&str, i32> = BTreeMap::new();
-    for instance in instances {
-        match &instance.node {
-            Some(node) => {
-                nodes.entry(node).or_insert(instance.priority);
-            }
-            None => {
-                let master = if instance.is_master { " (the master)" } else { "" };
-                let text = format!(
-                    "priority {}{master}: of which node? Name it: 'pcs import NODE={}', or: pcs constraint location {group} prefers NODE={}",
-                    instance.priority, instance.place.file, instance.priority
-                );
-                plan.say(Kind::Todo, &instance.place, text);
-            }
-        }
-    }
-    if !nodes.is_empty() {
-        let scores = nodes.iter().map(|(node, priority)| (*node, priority.to_string()));
-        plan.run(Command::new("constraint location").words([group, "prefers"]).options(scores));
+/// Sets a value that the cluster has once, and reports another value of a later line.
+fn set_once(slot: &mut Option<String>, value: String, entry: &Entry, plan: &mut Plan) {
+    let known = slot.get_or_insert_with(|| value.clone());
+    if *known != value {
+        plan.say(Kind::Differs, &entry.place, format!("{}: all nodes use {known}", entry.key));
     }
 }
 
 /// Forms a cluster of the nodes that are named.
-fn form_cluster(config: &Config, files: &[&File], names: &Names, plan: &mut Plan) {
+fn form_cluster(
+    groups: &[Group],
+    files: &[&File],
+    named: &[String],
+    names: &Names,
+    plan: &mut Plan,
+) {
+    let pairs = || groups.iter().flat_map(|group| &group.members);
     let mut nodes: Vec<(String, Vec<String>)> = Vec::new();
-    for node in files.iter().filter_map(|file| file.node.clone()) {
-        if nodes.iter().any(|(known, _)| *known == node) {
-            continue;
-        }
-        let named = names.iter().filter(|(_, name)| **name == node).map(|(ip, _)| ip.clone());
-        let mut addresses: Vec<String> = named.collect();
+    for node in named {
+        let given = names.iter().filter(|(_, name)| *name == node).map(|(ip, _)| ip.clone());
+        let mut addresses: Vec<String> = given.collect();
         if addresses.is_empty() {
-            let own = config.instances.iter().filter(|i| i.node.as_deref() == Some(&node));
+            let own = pairs().flatten().filter(|side| side.origin.node.as_ref() == Some(node));
             addresses.extend(own.filter_map(|instance| instance.own_address.clone()).take(1));
         }
-        nodes.push((node, addresses));
+        nodes.push((node.clone(), addresses));
     }
     // an instance was lost after three advertisements and a moment
-    let token = config.instances.iter().map(|instance| instance.advert_ms * 3).min();
+    let token = pairs().flatten().map(|instance| instance.advert_ms * 3).min();
     let place: Place = files.first().map(|file| file.place(0)).unwrap_or_default();
-    let has_both =
-        config.instances.iter().enumerate().any(|(at, instance)| {
-            config.instances[..at].iter().any(|other| other.is_same(instance))
-        });
-    if files.len() == 1 && !has_both {
+    if files.len() == 1 && pairs().all(|sides| sides.len() == 1) {
         let text = "this is the file of one node: import that of the other node, too, 'pcs import NODE=FILE NODE=FILE'";
         plan.say(Kind::Todo, &place, text);
     }

@@ -1,0 +1,158 @@
+//! The addresses of an instance.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+use super::blocks::Entry;
+use super::instances::Instance;
+use crate::plan::{Kind, Place, Plan};
+use crate::service::{Address, prefix};
+
+const KEYS: [&str; 5] = ["brd", "broadcast", "dev", "label", "scope"];
+
+/// Options that our address does not have, with their number of values.
+const DROPPED: [(&str, usize); 8] = [
+    ("peer", 1),
+    ("preferred_lft", 1),
+    ("use_vmac", 0),
+    ("home", 0),
+    ("-nodad", 0),
+    ("mngtmpaddr", 0),
+    ("noprefixroute", 0),
+    ("autojoin", 0),
+];
+
+/// A line of `virtual_ipaddress`.
+#[derive(Clone, Debug)]
+pub(super) struct VirtualAddress {
+    pub(super) place: Place,
+    pub(super) ip: IpAddr,
+    pub(super) address: Address,
+    /// Whether the loss of its interface is ignored.
+    pub(super) is_untracked: bool,
+}
+
+/// Reads `IP[/PREFIX] [brd IP] [dev INTERFACE] [label INTERFACE:LABEL] …`. A line may have several addresses.
+pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<VirtualAddress> {
+    let place = &line.place;
+    let mut all: Vec<VirtualAddress> = Vec::new();
+    let mut words = std::iter::once(&line.key).chain(&line.values);
+    while let Some(word) = words.next() {
+        let (written, mask) =
+            word.split_once('/').map_or((word.as_str(), None), |(ip, m)| (ip, Some(m)));
+        if let Ok(ip) = written.parse::<IpAddr>() {
+            let mask = mask.unwrap_or(if ip.is_ipv6() { "128" } else { "32" });
+            let prefix = prefix(written, mask);
+            if prefix.is_none() {
+                plan.say(Kind::Unread, place, format!("'{mask}' is no prefix length"));
+            }
+            let interface = Some(interface.to_owned()).filter(|name| !name.is_empty());
+            let address =
+                Address { ip: written.to_owned(), prefix, interface, ..Address::default() };
+            all.push(VirtualAddress { place: place.clone(), ip, address, is_untracked: false });
+            continue;
+        }
+        let Some(last) = all.last_mut() else {
+            plan.say(Kind::Unread, place, format!("'{word}' is no address"));
+            continue;
+        };
+        if word == "no_track" {
+            last.is_untracked = true;
+        } else if let Some((_, values)) = DROPPED.iter().find(|(name, _)| name == word) {
+            words.by_ref().take(*values).count();
+            plan.say(Kind::Left, place, format!("{word}: the address is set without this"));
+        } else if let Some(key) = model::nearest(word, KEYS) {
+            if key != word {
+                plan.say(Kind::Corrected, place, format!("'{word}' is read as '{key}'"));
+            }
+            match words.next() {
+                Some(value) => last.take(key, value, plan),
+                None => plan.say(Kind::Unread, place, format!("'{word}' has no value")),
+            }
+        } else {
+            plan.say(Kind::Unread, place, format!("'{word}' is no address"));
+        }
+    }
+    all
+}
+
+impl VirtualAddress {
+    fn take(&mut self, key: &str, value: &str, plan: &mut Plan) {
+        let mut left =
+            |why: &str| plan.say(Kind::Left, &self.place, format!("{key} {value}: {why}"));
+        match (key, value.split_once(':')) {
+            ("dev", _) => self.address.interface = Some(value.to_owned()),
+            ("label", Some((_, label))) => self.address.label = Some(label.to_owned()),
+            ("label", None) => left("a label must have the form INTERFACE:TEXT"),
+            ("scope", _) if value == "global" => {}
+            ("scope", _) => left("the address has global scope"),
+            // This asks for the usual broadcast address.
+            _ if value == "+" => {}
+            _ => self.address.broadcast = Some(value.to_owned()),
+        }
+    }
+}
+
+/// Adds the addresses of an instance to a group, and returns them. `taken` has the addresses of all groups.
+pub(super) fn create(
+    group: &str,
+    sides: &[Instance],
+    taken: &mut BTreeSet<IpAddr>,
+    plan: &mut Plan,
+) -> Vec<IpAddr> {
+    let mut order = Vec::new();
+    let mut versions = BTreeMap::<IpAddr, Vec<&VirtualAddress>>::new();
+    for address in sides.iter().flat_map(|side| &side.addresses) {
+        let known = versions.entry(address.ip).or_default();
+        if known.is_empty() {
+            order.push(address.ip);
+        }
+        known.push(address);
+    }
+    order.retain(|ip| {
+        let all = &versions[ip];
+        let is_new = taken.insert(*ip);
+        if is_new {
+            // Tracking decides what a lost link means. A failure of the address would also prevent its return.
+            let ignore_link =
+                plan.facts.address_checks_link.then_some(("check_link_status", "false"));
+            plan.at(&all[0].place);
+            common(all, sides.len(), plan).create_with(group, ignore_link, plan);
+        } else {
+            let text = format!("another instance has {ip} already: it is left out here");
+            plan.say(Kind::Unread, &all[0].place, text);
+        }
+        is_new
+    });
+    order
+}
+
+/// Returns one address for its versions in the files of all nodes, and reports their differences.
+fn common(versions: &[&VirtualAddress], nodes: usize, plan: &mut Plan) -> Address {
+    let first = versions[0];
+    let mut address = first.address.clone();
+    if versions.len() < nodes {
+        let text =
+            format!("only this node has {} in the instance: now each node sets it", first.ip);
+        plan.say(Kind::Unread, &first.place, text);
+    }
+    for other in &versions[1..] {
+        if other.address.interface != first.address.interface {
+            address.interface = None;
+            let text = format!(
+                "{} has another interface at {}: each node takes the one in the network of the address",
+                first.ip, first.place
+            );
+            plan.say(Kind::Differs, &other.place, text);
+        }
+        let interface = first.address.interface.clone();
+        if (Address { interface, ..other.address.clone() }) != first.address {
+            let text = format!(
+                "{} has another prefix, broadcast address or label at {}: that one is used on all nodes",
+                first.ip, first.place
+            );
+            plan.say(Kind::Unread, &other.place, text);
+        }
+    }
+    address
+}

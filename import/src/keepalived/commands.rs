@@ -1,0 +1,94 @@
+//! The command lines of tracking scripts and notify scripts.
+
+use std::collections::BTreeMap;
+
+use super::blocks::Entry;
+use super::values::{join, report_surplus};
+use crate::plan::{Kind, Place, Plan};
+use crate::text::shell_words;
+
+/// The keys of notify scripts, which are also parameters of `ocf:systole:vrrp`.
+pub(super) const NOTIFY_KEYS: [&str; 5] =
+    ["notify_master", "notify_backup", "notify_fault", "notify_stop", "notify"];
+
+/// First words that only a shell understands.
+const SHELL_WORDS: [&str; 10] =
+    ["[[", "!", "if", "for", "while", "case", "exit", "exec", "cd", "{"];
+
+/// A notify script.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Notify {
+    pub(super) line: String,
+    /// `USER` or `USER GROUP`; empty for root.
+    pub(super) user: String,
+}
+
+/// The notify scripts of an instance or a sync group, by their keys.
+pub(super) type Notifications = BTreeMap<String, Notify>;
+
+/// Reads `notify… COMMAND [USER [GROUP]]`.
+pub(super) fn read_notify(
+    entry: &Entry,
+    default_user: &str,
+    all: &mut Notifications,
+    plan: &mut Plan,
+) {
+    let Some((command, rest)) = entry.values.split_first() else {
+        return plan.say(Kind::Unread, &entry.place, format!("{} names no script", entry.key));
+    };
+    if all.contains_key(&entry.key) {
+        let text = format!("{} stands twice: the first one counts, as in keepalived", entry.key);
+        return plan.say(Kind::Corrected, &entry.place, text);
+    }
+    let line = command_line(command, &entry.place, plan);
+    let user =
+        if rest.is_empty() { default_user.to_owned() } else { user(rest, &entry.place, plan) };
+    if !rest.is_empty() && !user.is_empty() {
+        let text = format!(
+            "{}: the script runs as '{}'. If that is an argument, put it in quotes together with the script",
+            entry.key, rest[0]
+        );
+        plan.say(Kind::Todo, &entry.place, text);
+    }
+    all.insert(entry.key.clone(), Notify { line, user });
+}
+
+/// Reads `USER [GROUP]` as our agents take it.
+pub(super) fn user(words: &[String], place: &Place, plan: &mut Plan) -> String {
+    let (names, surplus) = words.split_at(words.len().min(2));
+    report_surplus(surplus, place, plan);
+    if names.iter().all(|name| name == "root") { String::new() } else { join(names) }
+}
+
+/// Returns a line that runs the words of a command unchanged, as keepalived 2 does.
+///
+/// A command that does not begin with a program can only have worked in the shell of keepalived 1.
+pub(super) fn command_line(text: &str, place: &Place, plan: &mut Plan) -> String {
+    let words = shell_words(text);
+    let first = words.first().map_or("", String::as_str);
+    if SHELL_WORDS.contains(&first) || first.starts_with(['<', '(', '$']) {
+        let remark = "this command needs a shell, so only keepalived 1 ran it: bash runs it now";
+        plan.say(Kind::Corrected, place, remark);
+        return join(["bash", "-c", text]);
+    }
+    if let Some(operator) = shell_operator(text) {
+        let remark = format!(
+            "'{operator}' is passed to the program as an argument, as keepalived 2 does. If a shell must read the line, as in keepalived 1, write \"/bin/sh -c 'LINE'\" and repeat the import"
+        );
+        plan.say(Kind::Todo, place, remark);
+    }
+    join(words)
+}
+
+/// Returns the first character outside quotes that a shell would act on.
+fn shell_operator(text: &str) -> Option<char> {
+    let mut quote = None;
+    text.chars().find(|c| {
+        match quote {
+            Some(end) if *c == end => quote = None,
+            None if matches!(c, '"' | '\'') => quote = Some(*c),
+            _ => {}
+        }
+        quote.is_none() && "|&;<>$`".contains(*c)
+    })
+}

@@ -1,0 +1,104 @@
+//! Finds the same instance in the files of all nodes, and the instances that move together.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use super::instances::{Instance, SyncGroup};
+use crate::plan::{Kind, Plan};
+
+/// The instances that become one resource group.
+#[derive(Debug)]
+pub(super) struct Group {
+    pub(super) name: String,
+    /// The sync group as each node defines it; empty for a single instance.
+    pub(super) sync: Vec<SyncGroup>,
+    /// Each instance as each node defines it. Neither list is empty.
+    pub(super) members: Vec<Vec<Instance>>,
+}
+
+pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Plan) -> Vec<Group> {
+    let mut sync_of = BTreeMap::new();
+    for (index, group) in sync.iter().enumerate() {
+        for member in &group.members {
+            sync_of.entry((group.origin.file, member.clone())).or_insert((index, false));
+        }
+    }
+    let mut groups: Vec<Group> = Vec::new();
+    let mut group_of_sync = BTreeMap::<usize, usize>::new();
+    for sides in pair(instances, plan) {
+        let mut own = Vec::new();
+        for side in &sides {
+            if let Some((index, is_found)) = sync_of.get_mut(&(side.origin.file, side.name.clone()))
+            {
+                *is_found = true;
+                own.push(*index);
+            }
+        }
+        let known: Vec<usize> =
+            own.iter().filter_map(|index| group_of_sync.get(index).copied()).collect();
+        let at = known.first().copied().unwrap_or_else(|| {
+            let name = own.first().map_or(&sides[0].name, |index| &sync[*index].name).clone();
+            groups.push(Group { name, sync: Vec::new(), members: Vec::new() });
+            groups.len() - 1
+        });
+        if (!own.is_empty() && own.len() < sides.len()) || known.iter().any(|other| *other != at) {
+            let text = format!(
+                "the nodes differ on the sync group of '{}': it moves with '{}' on all of them",
+                sides[0].name, groups[at].name
+            );
+            plan.say(Kind::Unread, &sides[0].place, text);
+        }
+        for index in own {
+            group_of_sync.entry(index).or_insert_with(|| {
+                groups[at].sync.push(sync[index].clone());
+                at
+            });
+        }
+        groups[at].members.push(sides);
+    }
+    for ((_, name), (index, _)) in sync_of.iter().filter(|(_, (_, is_found))| !is_found) {
+        plan.say(Kind::Unread, &sync[*index].place, format!("there is no vrrp_instance '{name}'"));
+    }
+    groups
+}
+
+/// Collects the sides of each instance. A common address shows them best; else the router id on one interface does.
+fn pair(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instance>> {
+    let mut pairs: Vec<Vec<Instance>> = Vec::new();
+    let mut by_address = BTreeMap::<IpAddr, usize>::new();
+    let mut by_router = BTreeMap::<(String, String, bool), usize>::new();
+    for instance in instances {
+        let is_ipv6 = instance.addresses.first().is_some_and(|address| address.ip.is_ipv6());
+        let router = (instance.router_id.clone(), instance.interface.clone(), is_ipv6);
+        let lacks_file =
+            |at: &usize| pairs[*at].iter().all(|side| side.origin.file != instance.origin.file);
+        // People also paste the files of both nodes into one.
+        let is_pasted = |at: &usize| {
+            instance.origin.node.is_none()
+                && pairs[*at].len() < super::NODES_MAX
+                && pairs[*at][0].router_id == instance.router_id
+        };
+        let mut sharing =
+            instance.addresses.iter().filter_map(|line| by_address.get(&line.ip).copied());
+        let found = sharing.find(|at| lacks_file(at) || is_pasted(at));
+        let at =
+            found.or(by_router.get(&router).copied().filter(lacks_file)).unwrap_or(pairs.len());
+        for line in &instance.addresses {
+            by_address.entry(line.ip).or_insert(at);
+        }
+        by_router.entry(router).or_insert(at);
+        let Some(sides) = pairs.get_mut(at) else {
+            pairs.push(vec![instance]);
+            continue;
+        };
+        if sides[0].router_id != instance.router_id {
+            let text = format!(
+                "the same address has another virtual_router_id at {}, so keepalived did not pair the two: they are one instance now",
+                sides[0].place
+            );
+            plan.say(Kind::Corrected, &instance.place, text);
+        }
+        sides.push(instance);
+    }
+    pairs
+}

@@ -1,0 +1,387 @@
+//! Makes a group run where keepalived had its master, and calls its notify scripts.
+//!
+//! Location rules and stickiness are enough for most instances. The others get a clone of `ocf:systole:vrrp`,
+//! which works out the priority on each node.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::checks::{Checks, Source};
+use super::commands::{NOTIFY_KEYS, Notifications};
+use super::groups::Group;
+use super::instances::{Instance, OWNER};
+use super::tracking::Subject;
+use super::values::{NodeValue, for_all_nodes, join};
+use crate::plan::{Command, Kind, Place, Plan};
+use crate::service;
+
+/// Keeps an instance on its node where `nopreempt` did: more than any difference of priorities.
+const STICKINESS: u32 = 1_000;
+
+/// The effect of a tracked result. With weight 0, a failure is a fault.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Effect {
+    source: Source,
+    weight: i32,
+    is_reversed: bool,
+}
+
+/// A group as one node saw it.
+#[derive(Debug)]
+struct Side<'a> {
+    /// The first member, whose priority counts for the group.
+    instance: &'a Instance,
+    effects: Vec<Effect>,
+    nopreempt: bool,
+    preempt_delay_ms: u64,
+}
+
+impl<'a> Side<'a> {
+    /// Collects what the members track in the file of `group.members[0][column]`.
+    fn read(
+        id: &str,
+        group: &'a Group,
+        column: usize,
+        checks: &mut Checks<'_>,
+        plan: &mut Plan,
+    ) -> Self {
+        let instance = &group.members[0][column];
+        let file = instance.origin.file;
+        let members = || group.members.iter().filter_map(|sides| in_file(sides, column, file));
+        let sync = group.sync.iter().find(|sync| sync.origin.file == file);
+        let of_sync = sync.iter().flat_map(|sync| &sync.tracked).map(|tracked| (tracked, false));
+        let of_members =
+            members().flat_map(|member| &member.tracked).map(|tracked| (tracked, true));
+        let mut effects: Vec<Effect> = Vec::new();
+        let mut positions = BTreeMap::new();
+        for (tracked, is_of_member) in of_members.chain(of_sync) {
+            let Some(resolved) = checks.resolve(tracked, file, plan) else { continue };
+            let is_restricted = is_of_member
+                && sync.is_some_and(|sync| !sync.allows_weights)
+                && matches!(tracked.subject, Subject::Script | Subject::File);
+            if resolved.weight != 0 && (instance.priority == OWNER || is_restricted) {
+                let reason =
+                    if is_restricted { "in a member of a sync group" } else { "with priority 255" };
+                let text = format!(
+                    "'{}' is not tracked, because keepalived ignored a weight {reason}",
+                    tracked.name
+                );
+                plan.say(Kind::Corrected, &tracked.place, text);
+                continue;
+            }
+            plan.at(&tracked.place);
+            let Some(source) = checks.source(&resolved, id, plan) else { continue };
+            let effect =
+                Effect { source, weight: resolved.weight, is_reversed: resolved.is_reversed };
+            let at = *positions.entry(effect.source.clone()).or_insert(effects.len());
+            match effects.get_mut(at) {
+                None => effects.push(effect),
+                Some(known) if effect.weight == 0 => *known = effect,
+                Some(_) => {}
+            }
+        }
+        let nopreempt = members().any(|member| member.nopreempt);
+        let preempt_delay_ms = members().map(|member| member.preempt_delay_ms).max().unwrap_or(0);
+        Self { instance, effects, nopreempt, preempt_delay_ms }
+    }
+
+    /// Tells whether rules give this node's priority: no file is tracked, and the sum cannot reach a limit.
+    fn fits_rules(&self) -> bool {
+        let changes = || self.effects.iter().map(Effect::change);
+        let lowest = self.instance.priority + changes().filter(|change| *change < 0).sum::<i32>();
+        let highest = self.instance.priority + changes().filter(|change| *change > 0).sum::<i32>();
+        let has_file = self.effects.iter().any(|effect| matches!(effect.source, Source::File(_)));
+        lowest >= 1
+            && (highest < OWNER || self.instance.priority == OWNER)
+            && !has_file
+            && (self.nopreempt || self.preempt_delay_ms == 0)
+    }
+
+    fn value(&self, text: String) -> NodeValue<'a> {
+        NodeValue { node: self.instance.origin.node.as_deref(), place: &self.instance.place, text }
+    }
+
+    /// Returns the parameter `track` or `track_file`.
+    fn tracked(&self, wants_files: bool) -> String {
+        join(self.effects.iter().filter_map(|effect| {
+            let (Source::Check(name) | Source::File(name)) = &effect.source;
+            let direction = if effect.is_reversed { ":reverse" } else { "" };
+            let is_wanted = matches!(effect.source, Source::File(_)) == wants_files;
+            is_wanted.then(|| format!("{name}:{}{direction}", effect.weight))
+        }))
+    }
+}
+
+/// Returns the side of an instance in a file. A file that has all nodes has them in the same order.
+fn in_file(sides: &[Instance], column: usize, file: usize) -> Option<&Instance> {
+    let is_there = |side: &&Instance| side.origin.file == file;
+    sides.get(column).filter(is_there).or_else(|| sides.iter().find(is_there))
+}
+
+impl Effect {
+    /// Returns the amount by which the priority changes while the weight counts.
+    fn change(&self) -> i32 {
+        if self.is_reversed { -self.weight } else { self.weight }
+    }
+
+    fn add_rule(&self, group: &str, plan: &mut Plan) {
+        let Source::Check(id) = &self.source else { return };
+        let (passes, fails) =
+            (format!("check-{id} eq 1"), format!("not_defined check-{id} or check-{id} ne 1"));
+        let (score, when) = match self.weight {
+            0 if self.is_reversed => {
+                ("-INFINITY".to_owned(), format!("not_defined check-{id} or {passes}"))
+            }
+            0 => ("-INFINITY".to_owned(), fails),
+            1.. => (self.change().to_string(), passes),
+            _ => (self.change().to_string(), fails),
+        };
+        rule(group, "score", &score, &when, plan);
+    }
+}
+
+fn rule(group: &str, option: &str, score: &str, when: &str, plan: &mut Plan) {
+    plan.run(
+        Command::new("constraint location").words([group, "rule"]).option(option, score).word(when),
+    );
+}
+
+/// Makes `then` wait for `first` when both happen at once. Neither depends on the other.
+fn order(first: [&str; 2], then: [&str; 2], is_symmetrical: bool, plan: &mut Plan) {
+    let command = Command::new("constraint order")
+        .words(first)
+        .word("then")
+        .words(then)
+        .word("kind=Optional");
+    plan.run(command.options((!is_symmetrical).then_some(("symmetrical", "false"))));
+}
+
+/// Creates the checks, rules and notify scripts of the group `id`. `nodes` are all nodes that have a file.
+pub(super) fn create(
+    id: &str,
+    group: &Group,
+    nodes: &[String],
+    checks: &mut Checks<'_>,
+    plan: &mut Plan,
+) {
+    let columns = 0..group.members[0].len();
+    let sides: Vec<Side<'_>> =
+        columns.map(|column| Side::read(id, group, column, checks, plan)).collect();
+    let first = &sides[0];
+    plan.at(&first.instance.place);
+    let sets: Vec<BTreeSet<&Effect>> =
+        sides.iter().map(|side| side.effects.iter().collect()).collect();
+    let has_scripts = group.sync.iter().any(|sync| !sync.notifications.is_empty())
+        || group.members.iter().flatten().any(|instance| !instance.notifications.is_empty());
+    let fits_rules = !has_scripts
+        && sets.iter().all(|set| *set == sets[0])
+        && sides.iter().all(|side| side.fits_rules() && side.nopreempt == first.nopreempt);
+    let stays = fits_rules && first.nopreempt;
+    service::stays(id, if stays { STICKINESS } else { 0 }, plan);
+    // A fault that all nodes track is always a rule, because that acts a moment earlier.
+    let is_rule = |effect: &&Effect| {
+        fits_rules || (effect.weight == 0 && sets.iter().all(|set| set.contains(effect)))
+    };
+    for effect in first.effects.iter().filter(is_rule) {
+        effect.add_rule(id, plan);
+    }
+    if fits_rules {
+        let scores = sides.iter().filter_map(|side| {
+            Some((side.instance.origin.node.as_deref()?, side.instance.priority.to_string()))
+        });
+        let scores: BTreeMap<&str, String> = scores.collect();
+        if !scores.is_empty() {
+            plan.run(Command::new("constraint location").words([id, "prefers"]).options(scores));
+        }
+    } else {
+        create_agents(id, group, &sides, plan);
+    }
+    if stays {
+        // Otherwise the node whose checks answer first would get the group, and keep it.
+        for check in check_clones(&sides) {
+            order(["start", &check], ["start", id], false, plan);
+        }
+    }
+    report_nodes(id, group, &sides, nodes, plan);
+}
+
+fn check_clones(sides: &[Side<'_>]) -> BTreeSet<String> {
+    let sources = sides.iter().flat_map(|side| &side.effects).map(|effect| &effect.source);
+    let clones = sources.filter_map(|source| match source {
+        Source::Check(id) => Some(format!("{id}-clone")),
+        Source::File(_) => None,
+    });
+    clones.collect()
+}
+
+/// Bans the nodes that lack the instance, and reports priorities that cannot be taken over.
+fn report_nodes(id: &str, group: &Group, sides: &[Side<'_>], nodes: &[String], plan: &mut Plan) {
+    for instance in sides.iter().map(|side| side.instance).filter(|side| side.origin.node.is_none())
+    {
+        let master = if instance.is_master { " (the master)" } else { "" };
+        let text = format!(
+            "priority {}{master}: of which node? Name it: 'pcs import NODE={}', or: pcs constraint location {id} prefers NODE={}",
+            instance.priority, instance.place.file, instance.priority
+        );
+        plan.say(Kind::Todo, &instance.place, text);
+    }
+    let named: Option<Vec<&String>> =
+        sides.iter().map(|side| side.instance.origin.node.as_ref()).collect();
+    for node in
+        nodes.iter().filter(|node| named.as_ref().is_some_and(|named| !named.contains(node)))
+    {
+        plan.run(Command::new("constraint location").words([id, "avoids", node]));
+        let text = format!(
+            "the file of {node} lacks '{}', so it never runs there",
+            sides[0].instance.name
+        );
+        plan.say(Kind::Todo, &sides[0].instance.place, text);
+    }
+    let best = |sides: &[Instance]| {
+        sides.iter().max_by_key(|side| side.priority).map(|side| side.origin.file)
+    };
+    for other in group.members.iter().filter(|other| best(other) != best(&group.members[0])) {
+        let text = format!(
+            "'{}' prefers another node than '{}' of the same sync group: the priorities of that one count",
+            other[0].name, sides[0].instance.name
+        );
+        plan.say(Kind::Differs, &other[0].place, text);
+    }
+}
+
+/// An instance or a sync group on one node, as its notify scripts see it.
+struct Notifier<'a> {
+    name: &'a str,
+    place: &'a Place,
+    priority: i32,
+    notifications: &'a Notifications,
+}
+
+/// Creates a clone for each owner of notify scripts. One clone with the first member's priority publishes the score.
+fn create_agents(id: &str, group: &Group, sides: &[Side<'_>], plan: &mut Plan) {
+    let has_scripts =
+        |member: &[Instance]| member.iter().any(|side| !side.notifications.is_empty());
+    let sync_has_scripts = group.sync.iter().any(|sync| !sync.notifications.is_empty());
+    let sync_scores =
+        sync_has_scripts && group.sync.len() == sides.len() && !has_scripts(&group.members[0]);
+    for (at, member) in group.members.iter().enumerate() {
+        let notifiers = sides.iter().enumerate().map(|(column, side)| {
+            let Instance { name, place, priority, notifications, .. } =
+                in_file(member, column, side.instance.origin.file)?;
+            Some(Notifier { name, place, priority: *priority, notifications })
+        });
+        let role = Role { scores: at == 0 && !sync_scores, is_sync_group: false };
+        if role.scores || has_scripts(member) {
+            create_agent(id, role, sides, &notifiers.collect::<Vec<_>>(), plan);
+        }
+    }
+    if sync_has_scripts {
+        let notifiers = sides.iter().map(|side| {
+            let sync =
+                group.sync.iter().find(|sync| sync.origin.file == side.instance.origin.file)?;
+            let (place, notifications) = (&sync.place, &sync.notifications);
+            Some(Notifier {
+                name: &sync.name,
+                place,
+                priority: side.instance.priority,
+                notifications,
+            })
+        });
+        let role = Role { scores: sync_scores, is_sync_group: true };
+        create_agent(id, role, sides, &notifiers.collect::<Vec<_>>(), plan);
+    }
+}
+
+/// The job of a clone of `ocf:systole:vrrp`, besides calling its notify scripts.
+#[derive(Clone, Copy)]
+struct Role {
+    scores: bool,
+    is_sync_group: bool,
+}
+
+/// `notifiers` has an entry for each of the `sides`.
+fn create_agent(
+    group: &str,
+    role: Role,
+    sides: &[Side<'_>],
+    notifiers: &[Option<Notifier<'_>>],
+    plan: &mut Plan,
+) {
+    let Some(first) = notifiers.iter().flatten().next() else { return };
+    plan.at(first.place);
+    let id = plan.id(&format!("{}-state", first.name));
+    let attribute = format!("score-{group}");
+    let mut command = Command::new("resource create").words([id.as_str(), "ocf:systole:vrrp"]);
+    command = command.options(role.scores.then_some(("attribute", &attribute)));
+    command = command.options(role.is_sync_group.then_some(("sync_group", "true")));
+    command = command.options(parameters(role, sides, notifiers, plan));
+    plan.run(command.word("promotable"));
+    let clone = format!("{id}-clone");
+    if role.scores {
+        rule(group, "score", "-INFINITY", &format!("not_defined {attribute}"), plan);
+        rule(group, "score-attribute", &attribute, &format!("defined {attribute}"), plan);
+    }
+    let with = Command::new("constraint colocation add");
+    plan.run(with.words(["Promoted", &clone, "with", group, "score=INFINITY"]));
+    for check in check_clones(sides) {
+        order(["start", &check], ["start", &clone], true, plan);
+    }
+    order(["start", &clone], ["start", group], false, plan);
+    order(["stop", group], ["demote", &clone], false, plan);
+    let promotion =
+        Command::new("constraint order start").words([group, "then", "promote", &clone]);
+    plan.run(promotion.word("symmetrical=false"));
+}
+
+fn parameters(
+    role: Role,
+    sides: &[Side<'_>],
+    notifiers: &[Option<Notifier<'_>>],
+    plan: &mut Plan,
+) -> Vec<(String, String)> {
+    let mut all = Vec::new();
+    let mut add = |name: &str, text: &dyn Fn(&Side<'_>, &Notifier<'_>) -> String| {
+        let values = sides.iter().zip(notifiers).map(|(side, notifier)| match notifier {
+            Some(notifier) => {
+                NodeValue { place: notifier.place, ..side.value(text(side, notifier)) }
+            }
+            None => side.value(String::new()),
+        });
+        all.extend(for_all_nodes(name, values, plan).map(|value| (name.to_owned(), value)));
+    };
+    let is_named = sides.iter().all(|side| side.instance.origin.node.is_some());
+    add("priority", &|side, own| match (&side.instance.origin.node, sides.len()) {
+        // The other nodes are not known, and keep the default.
+        (Some(node), 1) => format!("@{node}={}", own.priority),
+        _ if is_named => own.priority.to_string(),
+        // `report_nodes` asks for the nodes.
+        _ => String::new(),
+    });
+    add("track", &|side, _| side.tracked(false));
+    add("track_file", &|side, _| side.tracked(true));
+    if role.scores {
+        add("nopreempt", &|side, _| if side.nopreempt { "true".to_owned() } else { String::new() });
+        add("preempt_delay", &|side, _| match side.preempt_delay_ms {
+            0 => String::new(),
+            ms => std::time::Duration::from_millis(ms).as_secs_f64().to_string(),
+        });
+    }
+    let scripts = || notifiers.iter().flatten().flat_map(|own| own.notifications);
+    if scripts().any(|(key, _)| key == "notify") {
+        add("name", &|_, own| own.name.to_owned());
+    }
+    let users: BTreeSet<&String> = scripts().map(|(_, script)| &script.user).collect();
+    for key in NOTIFY_KEYS {
+        add(key, &|_, own| {
+            own.notifications.get(key).map(|script| script.line.clone()).unwrap_or_default()
+        });
+        if users.len() > 1 {
+            let user =
+                |own: &Notifier<'_>| own.notifications.get(key).map(|script| script.user.clone());
+            add(&format!("{key}_user"), &|_, own| user(own).unwrap_or_default());
+        }
+    }
+    if let (Some(user), 1) = (users.first(), users.len()) {
+        add("user", &|_, _| (*user).clone());
+    }
+    all
+}

@@ -1,0 +1,104 @@
+//! Values of keepalived.conf, and their form as parameters of our agents.
+
+use std::ops::RangeInclusive;
+
+use super::blocks::Entry;
+use crate::plan::{Kind, Place, Plan};
+
+/// Joins words so that a shell, or an agent, splits them into the same words.
+pub(super) fn join<T: AsRef<str>>(words: impl IntoIterator<Item = T>) -> String {
+    words.into_iter().map(|word| quote(word.as_ref())).collect::<Vec<_>>().join(" ")
+}
+
+/// Uses double quotes, because the printed command has the whole value in single quotes.
+fn quote(word: &str) -> String {
+    let is_plain = |c: char| c.is_alphanumeric() || "@%+=:,./-_".contains(c);
+    if !word.is_empty() && !word.starts_with('@') && word.chars().all(is_plain) {
+        return word.to_owned();
+    }
+    let mut quoted = String::from('"');
+    for c in word.chars() {
+        if matches!(c, '"' | '\\' | '$' | '`') {
+            quoted.push('\\');
+        }
+        quoted.push(c);
+    }
+    quoted + "\""
+}
+
+/// A value in the file of one node. An empty text stands for the default.
+#[derive(Debug)]
+pub(super) struct NodeValue<'a> {
+    pub(super) node: Option<&'a str>,
+    pub(super) place: &'a Place,
+    pub(super) text: String,
+}
+
+/// Returns one parameter for the values of all nodes: the common value, or `@NODE=VALUE` for each node.
+pub(super) fn for_all_nodes<'a>(
+    name: &str,
+    values: impl IntoIterator<Item = NodeValue<'a>>,
+    plan: &mut Plan,
+) -> Option<String> {
+    let values: Vec<NodeValue<'_>> = values.into_iter().collect();
+    let first = values.first()?;
+    let Some(other) = values.iter().find(|value| value.text != first.text) else {
+        return Some(first.text.clone()).filter(|text| !text.is_empty());
+    };
+    let mut nodes: Vec<&str> = values.iter().filter_map(|value| value.node).collect();
+    nodes.sort_unstable();
+    nodes.dedup();
+    if nodes.len() < values.len() {
+        let text = format!(
+            "{name} differs at {}, and that value is used on all nodes. To keep both, import one file for each node: 'pcs import NODE=FILE NODE=FILE'",
+            first.place
+        );
+        plan.say(Kind::Unread, other.place, text);
+        return Some(first.text.clone()).filter(|text| !text.is_empty());
+    }
+    let own = values.iter().filter(|value| !value.text.is_empty());
+    let own =
+        own.map(|value| format!("@{}={}", quote(value.node.unwrap_or("")), quote(&value.text)));
+    Some(own.collect::<Vec<_>>().join(" "))
+}
+
+/// Reads the first value of an entry as a number in a range, and reports any other.
+pub(super) fn number(entry: &Entry, range: RangeInclusive<i32>, plan: &mut Plan) -> Option<i32> {
+    let (key, value) = (&entry.key, entry.value());
+    match value.parse() {
+        Ok(number) if range.contains(&number) => return Some(number),
+        Ok(_) => {
+            let (min, max) = range.into_inner();
+            let text =
+                format!("{key} {value} is not from {min} to {max}: keepalived took the default");
+            plan.say(Kind::Corrected, &entry.place, text);
+        }
+        Err(_) => plan.say(Kind::Unread, &entry.place, format!("{key} '{value}' is no number")),
+    }
+    None
+}
+
+/// Reports words that keepalived ignored.
+pub(super) fn report_surplus(words: &[String], place: &Place, plan: &mut Plan) {
+    if !words.is_empty() {
+        let line = words.join(" ");
+        let shown = if crate::plan::has_secret(&line) { "the rest of the line" } else { &line };
+        plan.say(
+            Kind::Corrected,
+            place,
+            format!("'{shown}' is left out, as keepalived ignored it"),
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::text::shell_words;
+
+    #[test]
+    fn joined_words_are_split_into_the_same_words() {
+        let words = ["@a", "b c", "$(d)", "`e`", "f\"g", "h\\", "", "'", "#", "*"];
+        assert_eq!(shell_words(&join(words)), words);
+    }
+}
