@@ -20,6 +20,8 @@ pub(crate) struct Wanted {
     pub(crate) label: Option<String>,
     pub(crate) preferred: Option<u32>,
     pub(crate) lvs: bool,
+    /// An interface without a carrier is a failure.
+    pub(crate) needs_carrier: bool,
 }
 
 /// The broadcast address of an IPv4 address.
@@ -114,17 +116,20 @@ impl Wanted {
                 Err(_) => return wrong(format!("preferred_lft={text} is not a time in seconds")),
             },
         };
-        let interface =
-            call.parameter("nic").map(|nic| nic.split(':').next().unwrap_or(nic).to_owned());
+        let nic = call.parameter("nic").map(|nic| nic.split_once(':').unwrap_or((nic, "")));
+        let interface = nic.map(|(interface, _)| interface.to_owned());
+        let alias = nic.map(|(_, alias)| alias).filter(|alias| !alias.is_empty());
         if let IpAddr::V6(v6) = ip
             && v6.is_unicast_link_local()
             && interface.is_none()
         {
             return wrong(format!("{ip} is link-local: the nic parameter must say on which link"));
         }
-        let label = call.parameter("iflabel").map(str::to_owned);
+        let label = call.parameter("iflabel").or(alias).map(str::to_owned);
         let lvs = call.is_true("lvs_support");
-        Ok(Self { ip, interface, prefix, broadcast, label, preferred, lvs })
+        let needs_carrier =
+            call.parameter("check_link_status").is_none() || call.is_true("check_link_status");
+        Ok(Self { ip, interface, prefix, broadcast, label, preferred, lvs, needs_carrier })
     }
 
     /// Finds interface and prefix: as configured, else from the most specific directly
@@ -133,8 +138,9 @@ impl Wanted {
         if let Some(interface) = &self.interface
             && index(interface).is_none()
         {
+            // bans only this node: another one may have the interface
             return fail(
-                OcfCode::NotConfigured,
+                OcfCode::NotInstalled,
                 format!("nic={interface}: there is no such interface on this node"),
             );
         }
@@ -166,7 +172,9 @@ impl Wanted {
         if full.len() > LABEL_MAX {
             return fail(
                 OcfCode::InvalidParam,
-                format!("iflabel={label} is too long: {full} has more than {LABEL_MAX} characters"),
+                format!(
+                    "the label {label} is too long: {full} has more than {LABEL_MAX} characters"
+                ),
             );
         }
         Ok(Some(full))
@@ -273,6 +281,8 @@ mod tests {
         assert_eq!(wanted.interface.as_deref(), Some("eth0"));
         assert_eq!(wanted.full_label("eth0").unwrap().as_deref(), Some("eth0:web"));
         assert!(wanted.full_label("a-long-name-0").is_err());
+        let wanted = read(&[("ip", "10.0.0.1"), ("nic", "eth0:3")]).unwrap();
+        assert_eq!(wanted.full_label("eth0").unwrap().as_deref(), Some("eth0:3"));
     }
 
     #[test]

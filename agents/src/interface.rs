@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use nix::ifaddrs::getifaddrs;
+use nix::net::if_::InterfaceFlags;
 use nix::sys::socket::LinkAddr;
 
 /// An address on an interface.
@@ -11,6 +12,25 @@ pub(crate) struct Assigned {
     pub(crate) interface: String,
     pub(crate) ip: IpAddr,
     pub(crate) prefix: u8,
+    /// The whole label, as `eth0:web`.
+    pub(crate) label: Option<String>,
+    /// The interface is up and has a carrier.
+    pub(crate) has_carrier: bool,
+}
+
+impl Assigned {
+    /// Tells whether `ip` is in the network of this address.
+    pub(crate) fn covers(&self, ip: IpAddr) -> bool {
+        contains(self.ip, self.prefix, ip)
+    }
+}
+
+const CARRIER: InterfaceFlags = InterfaceFlags::IFF_UP.union(InterfaceFlags::IFF_LOWER_UP);
+
+/// Tells whether an interface is up and has a carrier.
+pub(crate) fn has_carrier(interface: &str) -> std::io::Result<bool> {
+    Ok(getifaddrs()?
+        .any(|entry| entry.interface_name == interface && entry.flags.contains(CARRIER)))
 }
 
 /// Returns all addresses of all interfaces.
@@ -32,7 +52,9 @@ pub(crate) fn addresses() -> std::io::Result<Vec<Assigned>> {
         // IPv4 addresses come under their label, as eth0:web.
         let interface = entry.interface_name.split(':').next().unwrap_or_default().to_owned();
         let prefix = u8::try_from(prefix).unwrap_or(0);
-        found.push(Assigned { interface, ip: address, prefix });
+        let has_carrier = entry.flags.contains(CARRIER);
+        let label = Some(entry.interface_name).filter(|label| *label != interface);
+        found.push(Assigned { interface, ip: address, prefix, label, has_carrier });
     }
     Ok(found)
 }
@@ -65,16 +87,16 @@ fn best_route(routes: &[Connected], ip: IpAddr, only: Option<&str>) -> Option<(S
     routes
         .iter()
         .filter(|route| only.is_none_or(|only| only == route.interface))
-        .filter(|route| contains(route, ip))
+        .filter(|route| contains(route.network, route.prefix, ip))
         // Of equals the first: the kernel lists the preferred one first.
         .rev()
         .max_by_key(|route| route.prefix)
         .map(|route| (route.interface.clone(), route.prefix))
 }
 
-fn contains(route: &Connected, ip: IpAddr) -> bool {
-    let prefix = u32::from(route.prefix);
-    match (route.network, ip) {
+fn contains(network: IpAddr, prefix: u8, ip: IpAddr) -> bool {
+    let prefix = u32::from(prefix);
+    match (network, ip) {
         (IpAddr::V4(network), IpAddr::V4(ip)) => {
             let mask = u32::MAX.checked_shl(32 - prefix).unwrap_or(0);
             network.to_bits() & mask == ip.to_bits() & mask
@@ -114,14 +136,21 @@ fn parse_ipv6_routes(text: &str) -> Vec<Connected> {
 /// `destination prefix source prefix next-hop metric refcnt use flags interface`, in hex.
 fn parse_ipv6_route(line: &str) -> Option<Connected> {
     const LOCAL: u32 = 0x8000_0000;
+    /// The metric of the route that the kernel adds with an address.
+    const KERNEL_METRIC: &str = "00000100";
     let words: Vec<&str> = line.split_whitespace().collect();
-    let [destination, prefix, _, _, gateway, _, _, _, flags, interface] = words.as_slice() else {
+    let [destination, prefix, _, _, gateway, metric, _, _, flags, interface] = words.as_slice()
+    else {
         return None;
     };
     let address = |text: &str| u128::from_str_radix(text, 16).ok();
     let prefix = u8::from_str_radix(prefix, 16).ok()?;
     let flags = u32::from_str_radix(flags, 16).ok()?;
     if address(gateway)? != 0 || flags & LOCAL != 0 || prefix == 0 || *interface == "lo" {
+        return None;
+    }
+    // The route of a /128 address says where that address is, not where its network is.
+    if prefix == 128 && *metric == KERNEL_METRIC {
         return None;
     }
     let network = IpAddr::V6(Ipv6Addr::from_bits(address(destination)?));

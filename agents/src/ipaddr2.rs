@@ -5,7 +5,7 @@ use std::fs::File;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-use model::OcfCode;
+use model::{OcfCode, Paths};
 use nix::sched::{CloneFlags, setns};
 
 use crate::address::{Place, Wanted, index};
@@ -13,6 +13,7 @@ use crate::announce;
 use crate::call::{Call, Failure, fail, note, sleep, tried};
 use crate::interface::{self, Assigned, Tentative};
 use crate::netlink::{self, Address, AddressFlags};
+use crate::state::State;
 
 const LOOPBACK: &str = "lo";
 
@@ -32,12 +33,13 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
 }
 
 /// Parameters that say where the address is, or only matter when it is set.
-const PLAIN: [&str; 17] = [
+const PLAIN: [&str; 18] = [
     "ip",
     "nic",
     "cidr_netmask",
     "broadcast",
     "iflabel",
+    "check_link_status",
     "arp_interval",
     "arp_count",
     "arp_bg",
@@ -79,11 +81,31 @@ impl Addresses {
         if self.seen.as_ref().is_none_or(|(at, _)| at.elapsed() > GOOD_FOR) {
             self.seen = interface::addresses().ok().map(|all| (Instant::now(), all));
         }
-        let all = self.seen.iter().flat_map(|(_, all)| all);
-        let has_prefix =
-            |found: &Assigned| wanted.prefix.is_none_or(|wanted| wanted == found.prefix);
-        all.filter(|found| is_served_by(&wanted, found)).any(has_prefix)
+        let Some((_, all)) = &self.seen else { return false };
+        let Some(interface) =
+            wanted.interface.as_deref().or_else(|| nearest_interface(all, wanted.ip))
+        else {
+            return false;
+        };
+        let Ok(label) = wanted.full_label(interface) else { return false };
+        all.iter().any(|found| {
+            found.interface == interface
+                && is_wanted(&wanted, found)
+                && (found.has_carrier || !wanted.needs_carrier)
+                && (label.is_none() || found.label == label)
+        })
     }
+}
+
+/// Returns the interface whose other addresses have the most specific network of `ip`, if there is only one.
+///
+/// The executor does not read the routing table, which can be huge.
+fn nearest_interface(all: &[Assigned], ip: IpAddr) -> Option<&str> {
+    let others = || all.iter().filter(|other| other.ip != ip && other.covers(ip));
+    let best = others().max_by_key(|other| other.prefix)?;
+    others()
+        .all(|other| other.prefix < best.prefix || other.interface == best.interface)
+        .then_some(&best.interface)
 }
 
 fn enter_namespace(call: &Call) -> Result<(), Failure> {
@@ -99,22 +121,74 @@ fn enter_namespace(call: &Call) -> Result<(), Failure> {
     tried(setns(&file, CloneFlags::CLONE_NEWNET), || format!("cannot enter namespace {name}"))
 }
 
-/// Where the address is now: on the interface asked for, or on any but the loopback.
-fn served(wanted: &Wanted) -> Result<Vec<Assigned>, Failure> {
-    let all = tried(interface::addresses(), || "the node's addresses cannot be read".to_owned())?;
-    Ok(all.into_iter().filter(|assigned| is_served_by(wanted, assigned)).collect())
+fn read_addresses() -> Result<Vec<Assigned>, Failure> {
+    tried(interface::addresses(), || "the node's addresses cannot be read".to_owned())
 }
 
-fn is_served_by(wanted: &Wanted, assigned: &Assigned) -> bool {
-    assigned.ip == wanted.ip
-        && match &wanted.interface {
-            Some(name) => *name == assigned.interface,
-            None => assigned.interface != LOOPBACK,
+/// Returns a file in which the start keeps a fact for later actions.
+fn record(call: &Call, wanted: &Wanted, fact: &str) -> State {
+    let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
+    let directory = paths.resource_agents_run_dir();
+    // if this fails, writing the file reports it
+    let _exists = std::fs::create_dir_all(&directory);
+    let namespace = call.parameter("network_namespace").unwrap_or_default();
+    State::at(directory.join(format!("IPaddr2-{namespace}-{}.{fact}", wanted.ip)))
+}
+
+/// Returns the resource's address where it is assigned. The same address on another interface is not the resource's.
+///
+/// Without `nic`, the routes give the interface. The interface of the start counts too, because its routes can vanish.
+fn served(call: &Call, wanted: &Wanted) -> Result<Vec<Assigned>, Failure> {
+    let mut found = read_addresses()?;
+    found.retain(|assigned| is_wanted(wanted, assigned));
+    if found.is_empty() {
+        return Ok(found);
+    }
+    let interfaces = match &wanted.interface {
+        Some(name) => vec![name.clone()],
+        None => {
+            let route = interface::route(wanted.ip, None);
+            let route = tried(route, || "the routing table cannot be read".to_owned())?;
+            let started_on = record(call, wanted, "interface").read();
+            route.map(|(name, _)| name).into_iter().chain([started_on]).collect()
         }
+    };
+    found.retain(|assigned| interfaces.contains(&assigned.interface));
+    Ok(found)
+}
+
+fn is_wanted(wanted: &Wanted, assigned: &Assigned) -> bool {
+    assigned.ip == wanted.ip && wanted.prefix.is_none_or(|prefix| prefix == assigned.prefix)
+}
+
+fn no_carrier<T>(interface: &str) -> Result<T, Failure> {
+    fail(
+        OcfCode::UnknownError,
+        format!(
+            "interface {interface} is down or has no carrier (check_link_status=false accepts that)"
+        ),
+    )
+}
+
+fn wait_for_carrier(wanted: &Wanted, interface: &str) -> Result<(), Failure> {
+    /// An Ethernet link that was just set up negotiates for some seconds.
+    const CARRIER_TIMEOUT: Duration = Duration::from_secs(5);
+    let deadline = Instant::now() + CARRIER_TIMEOUT;
+    let has_carrier = || {
+        tried(interface::has_carrier(interface), || format!("interface {interface} cannot be read"))
+    };
+    while wanted.needs_carrier && !has_carrier()? {
+        if Instant::now() > deadline {
+            return no_carrier(interface);
+        }
+        sleep(Duration::from_millis(50));
+    }
+    Ok(())
 }
 
 fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
-    if !served(wanted)?.is_empty() {
+    if let Some(assigned) = served(call, wanted)?.first() {
+        wait_for_carrier(wanted, &assigned.interface)?;
         return Ok(OcfCode::Ok);
     }
     let place = wanted.place()?;
@@ -124,10 +198,23 @@ fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
         return fail(OcfCode::UnknownError, format!("interface {interface} has just gone"));
     };
     let label = wanted.full_label(interface)?;
-    if wanted.lvs {
-        take_from_loopback(wanted.ip)?;
+    // The kernel keeps an IPv6 address once on an interface, whatever its prefix.
+    let is_in_the_way = |other: &Assigned| other.ip == wanted.ip && other.interface == interface;
+    if wanted.ip.is_ipv6() && read_addresses()?.iter().any(is_in_the_way) {
+        let reason = format!("{} is on {interface} already, with another prefix length", wanted.ip);
+        return fail(OcfCode::UnknownError, reason);
     }
     tried(netlink::set_up(number, true), || format!("interface {interface} cannot be set up"))?;
+    wait_for_carrier(wanted, interface)?;
+    if wanted.lvs {
+        take_from_loopback(wanted.ip, &record(call, wanted, "loopback"))?;
+    }
+    // A full /run must not prevent a failover.
+    if wanted.interface.is_none()
+        && let Err(failure) = record(call, wanted, "interface").write(interface)
+    {
+        note(&failure.reason);
+    }
     if let IpAddr::V4(ip) = wanted.ip
         && call.is_true("run_arping")
     {
@@ -156,7 +243,10 @@ fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
     tried(netlink::add(&address), || {
         format!("{}/{} cannot be added to {interface}", wanted.ip, place.prefix)
     })?;
-    wait_for_duplicate_detection(wanted.ip, &place)?;
+    // Without a carrier the kernel does not begin the detection.
+    if wanted.needs_carrier || interface::has_carrier(interface).unwrap_or(true) {
+        wait_for_duplicate_detection(wanted.ip, &place)?;
+    }
     let background = call.parameter("arp_bg").is_none() || call.is_true("arp_bg");
     let count = call.number("arp_count", 5)?;
     announce::announce(interface, wanted.ip, count, call.number("arp_interval", 200)?, background);
@@ -220,33 +310,49 @@ fn stop(call: &Call) -> Result<OcfCode, Failure> {
         }
         Err(failure) => return Err(failure),
     };
-    for assigned in served(&wanted)? {
+    for assigned in served(call, &wanted)? {
         let Some(number) = index(&assigned.interface) else { continue };
         tried(netlink::remove(number, assigned.ip, assigned.prefix), || {
             format!("{} cannot be removed from {}", assigned.ip, assigned.interface)
         })?;
-        if wanted.lvs
-            && let Some(loopback) = index(LOOPBACK)
-        {
-            let prefix = if wanted.ip.is_ipv4() { 32 } else { 128 };
-            let address = Address { is_local: true, ..Address::plain(loopback, wanted.ip, prefix) };
-            tried(netlink::add(&address), || {
-                format!("{} cannot be moved to the loopback interface", wanted.ip)
-            })?;
-        }
+    }
+    // A failed stop has the node fenced, which a leftover file is not worth.
+    if wanted.interface.is_none()
+        && let Err(failure) = record(call, &wanted, "interface").remove()
+    {
+        note(&failure.reason);
+    }
+    if wanted.lvs {
+        return_to_loopback(wanted.ip, &record(call, &wanted, "loopback"))?;
     }
     Ok(OcfCode::Ok)
 }
 
-fn take_from_loopback(ip: IpAddr) -> Result<(), Failure> {
-    let all = tried(interface::addresses(), || "the node's addresses cannot be read".to_owned())?;
+/// Removes `ip` from the loopback interface, and records its prefix and label for the stop.
+fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
     let Some(number) = index(LOOPBACK) else { return Ok(()) };
-    for assigned in all.iter().filter(|a| a.ip == ip && a.interface == LOOPBACK) {
+    for assigned in read_addresses()?.iter().filter(|a| a.ip == ip && a.interface == LOOPBACK) {
+        let label = assigned.label.as_deref().unwrap_or(LOOPBACK);
+        record.write(&format!("{} {label}", assigned.prefix))?;
         tried(netlink::remove(number, ip, assigned.prefix), || {
             format!("{ip} cannot be taken from the loopback interface")
         })?;
     }
     Ok(())
+}
+
+/// Puts `ip` back on the loopback interface if the start took it from there.
+fn return_to_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
+    if let Some((prefix, label)) = record.read().split_once(' ')
+        && let (Ok(prefix), Some(number)) = (prefix.parse(), index(LOOPBACK))
+    {
+        let label = ip.is_ipv4().then(|| label.to_owned());
+        let address = Address { is_local: true, label, ..Address::plain(number, ip, prefix) };
+        tried(netlink::add(&address), || {
+            format!("{ip} cannot be put back on the loopback interface")
+        })?;
+    }
+    record.remove()
 }
 
 fn monitor(call: &Call) -> Result<OcfCode, Failure> {
@@ -259,9 +365,12 @@ fn monitor(call: &Call) -> Result<OcfCode, Failure> {
         }
         Err(failure) => return Err(failure),
     };
-    let Some(assigned) = served(&wanted)?.into_iter().next() else {
+    let Some(assigned) = served(call, &wanted)?.into_iter().next() else {
         return Ok(OcfCode::NotRunning);
     };
+    if wanted.needs_carrier && !assigned.has_carrier {
+        return no_carrier(&assigned.interface);
+    }
     let count = call.number("arp_count_refresh", 0)?;
     if count > 0 && !call.is_probe() {
         let interval_ms = call.number("arp_interval", 200)?;
@@ -290,6 +399,7 @@ mod tests {
             &[there, ("nic", "lo"), ("lvs_support", "true")],
             &[there, ("nic", "lo"), ("arp_count_refresh", "1")],
             &[there, ("nic", "lo"), ("trace_ra", "1")],
+            &[there, ("nic", "lo"), ("iflabel", "web")],
             &[("ip", "192.0.2.77")],
             &[],
         ] {

@@ -19,7 +19,7 @@ The address, as 192.168.1.1 or 2001:db8::1.
     </parameter>
     <parameter name="nic" unique="0">
       <longdesc lang="en">
-The interface that gets the address, as eth0; a colon and an alias number are ignored. Without
+The interface that gets the address, as eth0; eth0:web also gives it the label web. Without
 it, the interface of the most specific directly connected route to the address. Needed for link-
 local IPv6 addresses.
       </longdesc>
@@ -47,10 +47,18 @@ A label for the address, which tools show as eth0:LABEL.
       <shortdesc lang="en">Interface label</shortdesc>
       <content type="string" default=""/>
     </parameter>
+    <parameter name="check_link_status">
+      <longdesc lang="en">
+Whether the monitor and the start fail if the interface is down or has no carrier. The start waits
+5 seconds for a carrier.
+      </longdesc>
+      <shortdesc lang="en">Fail without a carrier</shortdesc>
+      <content type="boolean" default="true"/>
+    </parameter>
     <parameter name="lvs_support">
       <longdesc lang="en">
-On stop, move the address to the loopback interface instead of removing it: an LVS real server
-goes on serving but does not announce it.
+For an LVS director that is also a real server. If the address is on the loopback interface, the
+start removes it from there and the stop puts it back.
       </longdesc>
       <shortdesc lang="en">Enable support for LVS DR</shortdesc>
       <content type="boolean" default="false"/>

@@ -41,7 +41,10 @@ pub(super) async fn monitor(manager: &Manager, name: &str) -> Result<OcfCode, Tr
     if state.is_active() {
         return Ok(OcfCode::Ok);
     }
-    let unit = installed(unit, name)?;
+    // Not "not installed", which bans the node: the unit's file can come later, with a file system of its group.
+    if let Some(reason) = load_error(&unit, name) {
+        return Ok(fail(OcfCode::NotRunning, reason)?);
+    }
     match state.active.as_str() {
         "failed" => Ok(fail(OcfCode::NotRunning, why_failed(manager, &unit, name).await?)?),
         _ => Ok(OcfCode::NotRunning),
@@ -49,9 +52,11 @@ pub(super) async fn monitor(manager: &Manager, name: &str) -> Result<OcfCode, Tr
 }
 
 pub(super) async fn start(manager: &Manager, name: &str, file: &Path) -> Result<OcfCode, Trouble> {
-    let unit = installed(manager.load(name).await?, name)?;
+    // systemd refuses an invalid name, which must not become part of a path
+    manager.load(name).await?;
     tried(write(file, &drop_in(name)), || format!("{} cannot be written", file.display()))?;
     manager.read_files().await?;
+    let unit = installed(manager.load(name).await?, name).inspect_err(|_| remove(file))?;
     let mut watch = manager.watch(&unit).await?;
     watch.ask("StartUnit").await?;
     let state = watch.until(State::is_at_rest).await?;
@@ -114,13 +119,19 @@ pub(super) async fn reload(manager: &Manager, name: &str) -> Result<OcfCode, Tro
 
 /// Refuses a unit that systemd could not load.
 fn installed(unit: Unit, name: &str) -> Result<Unit, Trouble> {
-    let reason = match unit.load_state.as_str() {
-        "loaded" => return Ok(unit),
+    match load_error(&unit, name) {
+        None => Ok(unit),
+        Some(reason) => Ok(fail(OcfCode::NotInstalled, reason)?),
+    }
+}
+
+fn load_error(unit: &Unit, name: &str) -> Option<String> {
+    Some(match unit.load_state.as_str() {
+        "loaded" => return None,
         "not-found" => format!("there is no unit {name} on this node"),
         "masked" => format!("{name} is masked on this node; `systemctl unmask {name}` allows it"),
         _ => format!("systemd cannot load {name}; `systemctl status {name}` says why"),
-    };
-    Ok(fail(OcfCode::NotInstalled, reason)?)
+    })
 }
 
 fn not_done(action: &str, name: &str, watch: &Watch<'_>, state: &State) -> String {

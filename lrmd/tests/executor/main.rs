@@ -10,6 +10,7 @@
     reason = "a test program without the usual harness"
 )]
 
+mod address_stories;
 mod bench;
 mod runner_stories;
 mod stories;
@@ -32,6 +33,7 @@ fn main() -> ExitCode {
     let arguments = Arguments::from_args();
     let trials = stories::all()
         .into_iter()
+        .chain(address_stories::all())
         .chain(runner_stories::all())
         .chain(unit_stories::all())
         .map(|story| match (story.lacks)() {

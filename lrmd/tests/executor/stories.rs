@@ -50,7 +50,7 @@ pub(crate) fn nothing() -> Option<&'static str> {
     None
 }
 
-fn root() -> Option<&'static str> {
+pub(crate) fn root() -> Option<&'static str> {
     (!nix::unistd::geteuid().is_root()).then_some("needs root")
 }
 
@@ -321,7 +321,7 @@ fn debians_dummy_runs() {
 }
 
 /// Runs the rest of a story in a network of its own, with an interface `lan0`.
-fn in_own_network(story: &str) {
+pub(crate) fn in_own_network(story: &str) {
     let script = "ip link set lo up && ip link add lan0 type veth peer name lan1 && ip link set lan1 up && \
                   ip link set lan0 up && ip address add 10.9.9.1/24 dev lan0 && \
                   ip address add fd00:9::1/64 dev lan0 nodad && exec \"$@\"";
@@ -364,12 +364,6 @@ fn our_ipaddr2_runs_where_none_is_installed() {
         "{}",
         addresses()
     );
-    let lvs = [("ip", "10.9.9.101"), ("lvs_support", "true")];
-    let authority = daemon.authority();
-    daemon.say(ExecutorCommand::Forget { authority, resource: "web".into(), operation: None });
-    assert_eq!(daemon.run(with(op("ocf:heartbeat:IPaddr2", "web", "stop"), &lvs)).rc, 0);
-    assert!(addresses().contains("lo    inet 10.9.9.101/32 scope host lo"), "{}", addresses());
-    assert_eq!(daemon.run(with(op("ocf:heartbeat:IPaddr2", "web", "monitor"), &lvs)).rc, 7);
 }
 
 fn our_ipaddr2_does_ipv6() {
@@ -379,7 +373,7 @@ fn our_ipaddr2_does_ipv6() {
     an_address_comes_and_goes(&Node::new(), "fd00:9::100", "fd00:9::100/64");
 }
 
-fn addresses() -> String {
+pub(crate) fn addresses() -> String {
     let output = Command::new("ip").args(["-o", "address"]).output().unwrap();
     String::from_utf8_lossy(&output.stdout).into_owned()
 }

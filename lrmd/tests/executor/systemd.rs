@@ -37,6 +37,8 @@ struct Unit {
 #[derive(Debug, Default)]
 struct World {
     units: BTreeMap<String, Unit>,
+    /// Units whose files systemd has not read yet.
+    unread: BTreeMap<String, Unit>,
     jobs: u32,
     calls: Vec<String>,
     listeners: Vec<Connection>,
@@ -76,6 +78,12 @@ impl Systemd {
     /// Installs a unit that may not be started.
     pub(crate) fn masked_unit(&self, name: &str) {
         self.install(name, "masked", Start::Fails);
+    }
+
+    /// Adds the file of a unit, which systemd finds when it next reads its files.
+    pub(crate) fn unit_file(&self, name: &str) {
+        let unit = Unit { load_state: "loaded", start: Start::Runs, active: "inactive", job: 0 };
+        self.world.lock().unwrap().unread.insert(name.to_owned(), unit);
     }
 
     fn install(&self, name: &str, load_state: &'static str, start: Start) {
@@ -224,7 +232,10 @@ impl Manager {
     fn subscribe(&self) {}
 
     fn reload(&self) {
-        self.world.lock().unwrap().calls.push("Reload".to_owned());
+        let mut world = self.world.lock().unwrap();
+        let unread = std::mem::take(&mut world.unread);
+        world.units.extend(unread);
+        world.calls.push("Reload".to_owned());
     }
 
     async fn load_unit(

@@ -12,7 +12,7 @@ pub(crate) fn all() -> Vec<Story> {
     stories![
         dbus: a_unit_is_started_watched_and_stopped,
         dbus: a_unit_that_does_not_start_says_why,
-        dbus: a_unit_that_is_missing_or_masked_is_not_installed,
+        dbus: a_missing_or_masked_unit_is_stopped_and_starts_once_it_is_there,
         dbus: a_start_that_outlives_the_executor_is_asked_for_once,
         dbus: a_start_that_takes_too_long_is_given_up_and_can_be_stopped,
         dbus: a_monitor_waits_for_a_unit_that_is_starting,
@@ -94,7 +94,7 @@ fn a_unit_that_does_not_start_says_why() {
     assert_eq!(run(&mut daemon, "systemd:web", "monitor").rc, 7);
 }
 
-fn a_unit_that_is_missing_or_masked_is_not_installed() {
+fn a_missing_or_masked_unit_is_stopped_and_starts_once_it_is_there() {
     let node = Node::new();
     let systemd = Systemd::new(&node.path(""));
     systemd.masked_unit("old.service");
@@ -103,13 +103,16 @@ fn a_unit_that_is_missing_or_masked_is_not_installed() {
         ("systemd:nope", "there is no unit nope.service on this node"),
         ("systemd:old", "old.service is masked on this node"),
     ] {
-        for action in ["monitor", "start"] {
-            let record = run(&mut daemon, agent, action);
-            assert_eq!((record.status, record.rc), (ExecStatus::NotInstalled, 5), "{agent}");
-            assert!(record.exit_reason.starts_with(words), "{}", record.exit_reason);
-        }
+        let probe = run(&mut daemon, agent, "monitor");
+        assert_eq!((probe.status, probe.rc), (ExecStatus::Done, 7), "{agent}");
+        let start = run(&mut daemon, agent, "start");
+        assert_eq!((start.status, start.rc), (ExecStatus::NotInstalled, 5), "{agent}");
+        assert!(start.exit_reason.starts_with(words), "{}", start.exit_reason);
+        assert_eq!(systemd.drop_in("nope.service").or(systemd.drop_in("old.service")), None);
         assert_eq!(run(&mut daemon, agent, "stop").rc, 0, "{agent}");
     }
+    systemd.unit_file("nope.service");
+    assert_eq!(run(&mut daemon, "systemd:nope", "start").rc, 0);
 }
 
 fn a_start_that_outlives_the_executor_is_asked_for_once() {
