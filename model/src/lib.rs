@@ -13,6 +13,7 @@ pub mod fence_agent;
 pub mod group;
 pub mod identity;
 pub mod interval;
+pub mod mail;
 mod nearest;
 pub mod operation;
 pub mod paths;

@@ -1,6 +1,7 @@
 //! Alerts: programs that are told what happens.
 
 use cib::Element;
+use model::mail::{MailAddress, SMTP_SECURITY, is_domain};
 use serde::Serialize;
 
 use crate::environment::Environment;
@@ -143,6 +144,67 @@ fn change(env: &mut Environment<'_>, id: &str, values: &Values, main: &str) {
     nvset::update(&mut env.cib, id, "instance_attributes", &nvset::sorted(&values.parameters));
 }
 
+/// Refuses a recipient and options with which the built-in alert at `path` could never send anything.
+fn check_built_in(env: &mut Environment<'_>, path: &str, recipient: Option<&str>, options: &Pairs) {
+    let recipient = recipient.map(|value| ("value", value, recipient_error(path, value)));
+    let options = options
+        .iter()
+        .map(|(name, value)| (name.as_str(), value.as_str(), option_error(path, name, value)));
+    for (option, value, error) in recipient.into_iter().chain(options) {
+        // an empty value removes an option
+        if let Some(reason) = error.filter(|_| !value.is_empty()) {
+            env.error(Message::AlertValueInvalid { option: option.to_owned(), reason });
+        }
+    }
+}
+
+fn recipient_error(path: &str, value: &str) -> Option<String> {
+    match path {
+        "systole:mail" => MailAddress::parse_list(value).err().map(|error| error.to_string()),
+        "systole:webhook" => {
+            let is_url = value.split_once("://").is_some_and(|(scheme, rest)| {
+                ["http", "https"].contains(&scheme.to_ascii_lowercase().as_str())
+                    && !rest.is_empty()
+                    && !rest.contains(char::is_whitespace)
+            });
+            // without the value, which can hold a key
+            (!is_url).then(|| "a webhook needs a URL like https://example.org/hook".to_owned())
+        }
+        _ => None,
+    }
+}
+
+fn option_error(path: &str, name: &str, value: &str) -> Option<String> {
+    match (path, name) {
+        ("systole:mail", "mail_from") => {
+            MailAddress::parse(value).err().map(|error| error.to_string())
+        }
+        ("systole:mail", "smtp_security") if !SMTP_SECURITY.contains(&value) => {
+            Some(format!("'{value}' is unknown; use one of {}", SMTP_SECURITY.join(", ")))
+        }
+        ("systole:mail", "smtp_helo_name") if !is_domain(value) => {
+            Some(format!("'{}' is not a host name", value.escape_debug()))
+        }
+        _ => None,
+    }
+}
+
+fn path_of(cib: &Element, alert: &str) -> String {
+    find(cib, alert, "alert").and_then(|alert| alert.get("path")).unwrap_or_default().to_owned()
+}
+
+/// Returns the recipients of an alert (`None` for the alert itself), each with its options.
+fn stored_values(cib: &Element, alert: &str) -> Vec<(Option<String>, Pairs)> {
+    let Some(alert) = find(cib, alert, "alert") else { return Vec::new() };
+    let values = |owner: &Element| {
+        let pairs = owner.children_named("instance_attributes").flat_map(Element::children);
+        let options = pairs
+            .filter_map(|pair| Some((pair.get("name")?.to_owned(), pair.get("value")?.to_owned())));
+        (owner.get("value").map(str::to_owned), options.collect())
+    };
+    std::iter::once(alert).chain(alert.children_named("recipient")).map(values).collect()
+}
+
 /// Makes an alert.
 ///
 /// # Errors
@@ -155,6 +217,7 @@ pub fn create(env: &mut Environment<'_>, values: &Values) -> Outcome {
     if let Some(id) = values.get("id") {
         env.check_new_id(id, "alert-id");
     }
+    check_built_in(env, path.as_deref().unwrap_or_default(), None, &values.parameters);
     env.checked()?;
     let Some(path) = path else { return Err(Failed::Reported) };
     let id = values.get("id").map_or_else(|| ids::free(&env.cib, "alert"), str::to_owned);
@@ -194,7 +257,16 @@ pub fn update(env: &mut Environment<'_>, id: &str, values: &Values) -> Outcome {
         return Err(Failed::because(message));
     }
     change(env, id, values, "path");
-    Ok(())
+    let path = path_of(&env.cib, id);
+    // a new path gives all stored values a new meaning
+    let changed = match values.get("path") {
+        Some(_) => stored_values(&env.cib, id),
+        None => vec![(None, values.parameters.clone())],
+    };
+    for (recipient, options) in changed {
+        check_built_in(env, &path, recipient.as_deref(), &options);
+    }
+    env.checked()
 }
 
 /// Removes alerts.
@@ -257,6 +329,8 @@ pub fn add_recipient(
     }
     let Some(value) = value else { return Err(Failed::Reported) };
     check_value(env, alert, &value, "", force);
+    let path = path_of(&env.cib, alert);
+    check_built_in(env, &path, Some(&value), &values.parameters);
     env.checked()?;
     let id = values
         .get("id")
@@ -289,14 +363,16 @@ pub fn update_recipient(
         env.error(Message::RecipientInvalid { value: String::new() });
         return env.checked();
     }
-    if let Some(value) = values.get("value").map(str::to_owned) {
-        let alert = alerts(&env.cib)
-            .into_iter()
-            .find(|a| a.recipients.iter().any(|r| r.id == id))
-            .map(|a| a.id)
-            .unwrap_or_default();
-        check_value(env, &alert, &value, id, force);
+    let alert = alerts(&env.cib)
+        .into_iter()
+        .find(|a| a.recipients.iter().any(|r| r.id == id))
+        .map(|a| a.id)
+        .unwrap_or_default();
+    if let Some(value) = values.get("value") {
+        check_value(env, &alert, value, id, force);
     }
+    let path = path_of(&env.cib, &alert);
+    check_built_in(env, &path, values.get("value"), &values.parameters);
     env.checked()?;
     change(env, id, values, "value");
     Ok(())

@@ -405,6 +405,8 @@ pub enum Message {
     RecipientExists { value: String, alert: String },
     #[error("Recipient value '{value}' is not valid.")]
     RecipientInvalid { value: String },
+    #[error("{option}: {reason}")]
+    AlertValueInvalid { option: String, reason: String },
 
     // --- access control ---
     #[error("'{id}' is not an {kind}")]

@@ -78,3 +78,31 @@ fn a_history_that_ends_before_it_begins_is_refused() {
     let said = Home::new().host("status history --from=2026-01-02~03:00 --to=2026-01-01~03:00");
     assert_eq!(said, "Error: Option '--from' names a time after that of '--to'\nexit 1\n");
 }
+
+#[test]
+fn built_in_alerts_refuse_values_that_can_never_work() {
+    let home = Home::new();
+    home.quietly(&[
+        "alert create id=mail path=systole:mail options mail_from=cluster",
+        "alert recipient add mail id=to value=root,admin@example.org",
+        "alert create id=hook path=systole:webhook",
+        "alert create id=script path=/bin/true options mail_from=a@",
+        "alert recipient add script value=b@",
+    ]);
+    let before = home.pcs("alert");
+    for (line, error) in [
+        ("alert recipient add mail value=a@b@c", "value: 'a@b@c' is not a mail address"),
+        ("alert recipient update to value=root,a@", "value: 'a@' is not a mail address"),
+        ("alert recipient update to options mail_from=a,b", "mail_from: 'a,b' is not"),
+        ("alert create path=systole:mail options mail_from=a@", "mail_from: 'a@' is not"),
+        ("alert update mail options smtp_security=ssl", "use one of none, starttls, tls"),
+        ("alert update mail options smtp_helo_name=a/b", "is not a host name"),
+        ("alert update script path=systole:mail", "value: 'b@' is not"),
+        ("alert recipient add hook value=example.org/key", "a webhook needs a URL"),
+    ] {
+        let said = home.pcs(line);
+        assert!(said.contains(error) && said.ends_with("exit 1\n"), "{line}: {said}");
+    }
+    assert_eq!(home.pcs("alert"), before);
+    home.quietly(&["alert update mail options mail_from="]);
+}

@@ -11,7 +11,10 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
         "every_kind_of_alert_tells_of_a_failure_a_fencing_and_a_failover_without_its_reporter",
         || World::tell_fenced(3, every_kind),
     ),
+    (OVER_TLS, || World::tell_formed(2, 1, over_tls)),
 ];
+
+const OVER_TLS: &str = "alerts_reach_nginx_and_a_mail_server_over_tls_and_report_a_recovery";
 
 const SAMPLE: &str = "/usr/share/pacemaker/alerts/alert_file.sh.sample";
 const AGENT: &str = "/var/lib/pacemaker/alert_file.sh";
@@ -19,6 +22,14 @@ const LOG: &str = "/var/log/pcmk_alert_file.log";
 
 /// What this machine lacks for one of these stories, with the way to get it.
 pub(crate) fn missing(story: &str) -> Option<String> {
+    if story == OVER_TLS {
+        let files =
+            ["/usr/sbin/nginx", "/usr/bin/openssl", "/usr/lib/python3/dist-packages/aiosmtpd"];
+        let absent = files.into_iter().find(|file| !std::path::Path::new(file).exists())?;
+        return Some(format!(
+            "{absent} is not there; on Debian: apt-get install nginx-light openssl python3-aiosmtpd"
+        ));
+    }
     let needs_samples =
         ["the_sample_alert", "every_kind_of_alert"].iter().any(|name| story.starts_with(name));
     (needs_samples && !std::path::Path::new(SAMPLE).exists())
@@ -146,4 +157,131 @@ fn every_kind(world: &mut World) -> Told {
     world.crash(0)?;
     world.started_on(2, "one", 2)?;
     told(world, 2, &["ser1.*lost", "reboot.*ser1|ser1.*reboot", "start.*one|one.*start"])
+}
+
+/// Makes a CA and a certificate for ser1, and starts nginx and the mail servers with it.
+const TLS_SETUP: &str = r#"set -e
+cd /run/tls
+new="openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2"
+$new -subj /CN=test-ca -keyout ca.key -out ca.pem
+$new -subj /CN=ser1 -keyout key.pem -out cert.pem -CA ca.pem -CAkey ca.key \
+    -addext subjectAltName=DNS:ser1 -addext basicConstraints=CA:FALSE
+chmod 755 . && chmod 644 ca.pem
+/usr/sbin/nginx -e /run/tls/nginx.log -c /run/tls/nginx.conf >/dev/null 2>&1 </dev/null
+setsid /usr/bin/python3 mail.py >mail.log 2>&1 </dev/null &"#;
+
+/// nginx logs a request's body only if it passes the request on.
+const NGINX: &str = r#"
+user root;
+pid /run/tls/nginx.pid;
+events {}
+http {
+    client_body_temp_path /run/tls/temp;
+    proxy_temp_path /run/tls/temp;
+    fastcgi_temp_path /run/tls/temp;
+    uwsgi_temp_path /run/tls/temp;
+    scgi_temp_path /run/tls/temp;
+    log_format event escape=none '$request_method $uri $http_authorization $request_body';
+    access_log /run/tls/requests event;
+    server {
+        listen 8443 ssl;
+        ssl_certificate /run/tls/cert.pem;
+        ssl_certificate_key /run/tls/key.pem;
+        location /moved { return 301 /followed; }
+        location / { proxy_pass http://127.0.0.1:8080; }
+    }
+    server { listen 127.0.0.1:8080; access_log off; return 204; }
+}
+"#;
+
+/// Mail servers that need a log-in: with STARTTLS, with TLS from the start, and without TLS.
+const MAIL_SERVERS: &str = r#"
+import ssl, threading
+from aiosmtpd.controller import Controller
+from aiosmtpd.smtp import AuthResult
+def keep(text):
+    with open('/run/tls/mails', 'a') as file: file.write(text + '\n')
+def check(server, session, envelope, mechanism, data):
+    keep('log-in of ' + data.login.decode())
+    return AuthResult(success=data.password == b'sesame', handled=False)
+class Handler:
+    async def handle_DATA(self, server, session, envelope):
+        keep(f'{session.host_name} to {envelope.rcpt_tos[0]}\n{envelope.content.decode()}')
+        return '250 OK'
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain('cert.pem', 'key.pem')
+for port, options in [
+    (587, dict(tls_context=tls, require_starttls=True)),
+    (465, dict(ssl_context=tls, auth_require_tls=False)),
+    (25, dict(auth_require_tls=False)),
+]:
+    Controller(Handler(), hostname='172.25.0.1', port=port, server_hostname='ser1', ready_timeout=60,
+               authenticator=check, auth_required=True, **options).start()
+keep('ready')
+threading.Event().wait()
+"#;
+
+fn over_tls(world: &mut World) -> Told {
+    world.does(0, "mkdir /run/tls")?;
+    world.host(0).write_file("/run/tls/nginx.conf", NGINX)?;
+    world.host(0).write_file("/run/tls/mail.py", MAIL_SERVERS)?;
+    world.does(0, TLS_SETUP)?;
+    world.until_says(0, "cat /run/tls/mails /run/tls/mail.log || true", &["ready"])?;
+    let ca = "SSL_CERT_FILE=/run/tls/ca.pem";
+    let (starttls, tls) = ("smtp_security=starttls", "smtp_security=tls");
+    world.does(
+        0,
+        "pcs alert create id=hook path=systole:webhook options webhook_authorization=key",
+    )?;
+    world.does(
+        0,
+        "pcs alert create id=mail path=systole:mail options smtp_server=ser1 smtp_password=sesame",
+    )?;
+    for recipient in [
+        format!("hook id=trusted value=https://ser1:8443/trusted options {ca}"),
+        format!("hook id=moved value=https://ser1:8443/moved options {ca}"),
+        format!("hook id=misnamed value=https://172.25.0.1:8443/misnamed options {ca}"),
+        "hook id=untrusted value=https://ser1:8443/untrusted".to_owned(),
+        format!("mail id=starttls value=root,a@lab.test options smtp_user=a {starttls} {ca}"),
+        format!("mail id=tls value=b@lab.test options smtp_user=b {tls} {ca}"),
+        format!(
+            "mail id=denied value=c@lab.test options smtp_user=c smtp_password=wrong {tls} {ca}"
+        ),
+        format!("mail id=unknown value=d@lab.test options smtp_user=untrusted {starttls}"),
+        "mail id=clear value=e@lab.test options smtp_user=clear".to_owned(),
+    ] {
+        world.does(0, &format!("pcs alert recipient add {recipient}"))?;
+    }
+    world.does(0, "pcs resource create one ocf:pacemaker:Dummy state=/run/one op monitor interval=1s on-fail=ignore --disabled")?;
+    world.does(0, "pcs constraint location one prefers ser1 && pcs resource enable one")?;
+    let requests = "cat /run/tls/requests";
+    world.until_says(0, requests, &["POST /trusted key {", "start of one on ser1 ok"])?;
+    let mails = ["ser1 to root@ser1", "to a@lab.test", "to b@lab.test", "Message-ID: <"];
+    world.until_says(0, "cat /run/tls/mails", &mails)?;
+    for (recipient, reason) in [
+        ("hook/moved", "301"),
+        ("hook/misnamed", "certificate"),
+        ("hook/untrusted", "certificate"),
+        ("mail/denied", "535"),
+        ("mail/unknown", "certificate"),
+        ("mail/clear", "smtp_security=none"),
+    ] {
+        world.until_says(
+            0,
+            &format!("pcs status --full | grep 'alert {recipient} ' || true"),
+            &[reason],
+        )?;
+    }
+    world.refuses(
+        0,
+        "grep -E 'followed|misnamed|untrusted|of clear|to [cde]@' /run/tls/requests /run/tls/mails",
+        &[],
+    )?;
+    // A monitor fails and then succeeds again, without a restart in between.
+    let last = "grep /trusted /run/tls/requests | tail -1";
+    world.until_says(0, last, &["monitor of one on ser1 ok"])?;
+    world.does(0, "mv /run/one /run/one.away")?;
+    world.until_says(0, last, &["monitor of one on ser1 failed"])?;
+    world.does(0, "mv /run/one.away /run/one")?;
+    world.until_says(0, last, &["monitor of one on ser1 ok"])
 }

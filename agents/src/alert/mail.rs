@@ -1,39 +1,108 @@
-//! `systole:mail`: a mail for each event. The recipient is an address.
+//! `systole:mail`: a mail for each event. The recipient is an address, or a list of addresses.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
+use lettre::address::{Address, Envelope};
 use lettre::message::header::ContentType;
 use lettre::message::{Mailbox, Message};
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::client::{Tls, TlsParameters};
+use lettre::transport::smtp::extension::ClientId;
 use lettre::{SmtpTransport, Transport as _};
+use model::mail::{MailAddress, SMTP_SECURITY, is_domain};
 
 use super::Alert;
 
 /// The alert itself has 30 seconds.
-const PATIENCE: Duration = Duration::from_secs(20);
+const SMTP_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(super) fn send(alert: &Alert) -> Result<(), String> {
-    let message = message(alert)?;
+    let local = LocalHost::read();
+    let message = message(alert, &local)?;
+    let transport = transport(alert, &local)?;
     let (host, port) = server(alert)?;
-    let mut transport = SmtpTransport::builder_dangerous(host).port(port).timeout(Some(PATIENCE));
+    let text = message.formatted();
+    let mut errors = Vec::new();
+    // One delivery for each address: lettre gives up the whole mail if the server refuses one recipient.
+    for recipient in message.envelope().to() {
+        let envelope = Envelope::new(message.envelope().from().cloned(), vec![recipient.clone()])
+            .map_err(|error| error.to_string())?;
+        let Err(error) = transport.send_raw(&envelope, &text) else { continue };
+        let is_implied =
+            alert.option("smtp_user").is_some() && alert.option("smtp_security").is_none();
+        let advice = match is_implied && error.is_client() {
+            true => "; smtp_security=none allows a log-in without TLS",
+            false => "",
+        };
+        errors.push(format!(
+            "cannot send the mail to {recipient} through {host}:{port} (option smtp_server): {error}{advice}"
+        ));
+        if error.status().is_none() {
+            break;
+        }
+    }
+    if errors.is_empty() { Ok(()) } else { Err(errors.join("; ")) }
+}
+
+fn transport(alert: &Alert, local: &LocalHost) -> Result<SmtpTransport, String> {
+    let (host, port) = server(alert)?;
+    let hello = alert.option("smtp_helo_name").unwrap_or(&local.full_name);
+    if !is_domain(hello) {
+        return Err(format!("'{}' is not a host name: set smtp_helo_name", hello.escape_debug()));
+    }
+    let mut transport = SmtpTransport::builder_dangerous(host)
+        .port(port)
+        .timeout(Some(SMTP_TIMEOUT))
+        .hello_name(ClientId::Domain(hello.to_owned()));
+    let user = alert.option("smtp_user");
     let parameters = || TlsParameters::new(host.to_owned()).map_err(|error| error.to_string());
-    transport = match alert.option("smtp_security") {
-        None | Some("none") => transport,
-        Some("starttls") => transport.tls(Tls::Required(parameters()?)),
-        Some("tls") => transport.tls(Tls::Wrapper(parameters()?)),
-        Some(other) => {
-            return Err(format!("smtp_security={other}: use none, starttls or tls"));
+    // A password is sent in the clear only on request.
+    let default = if user.is_some() { "starttls" } else { "none" };
+    transport = match alert.option("smtp_security").unwrap_or(default) {
+        "none" => transport,
+        "starttls" => transport.tls(Tls::Required(parameters()?)),
+        "tls" => transport.tls(Tls::Wrapper(parameters()?)),
+        other => {
+            return Err(format!("smtp_security={other}: use one of {}", SMTP_SECURITY.join(", ")));
         }
     };
-    if let Some(user) = alert.option("smtp_user") {
+    if let Some(user) = user {
         let password = alert.option("smtp_password").unwrap_or_default();
         transport = transport.credentials(Credentials::new(user.to_owned(), password.to_owned()));
     }
-    let sent = transport.build().send(&message);
-    sent.map(drop).map_err(|error| {
-        format!("cannot send the mail through {host}:{port} (option smtp_server): {error}")
-    })
+    Ok(transport.build())
+}
+
+/// The names of this host.
+struct LocalHost {
+    name: String,
+    /// The name with its domain, if `/etc/hosts` has one. Strict servers refuse a greeting without a domain.
+    full_name: String,
+}
+
+impl LocalHost {
+    fn read() -> Self {
+        let name = nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned();
+        Self::new(name, &std::fs::read_to_string("/etc/hosts").unwrap_or_default())
+    }
+
+    fn new(name: String, hosts: &str) -> Self {
+        let prefix = format!("{name}.");
+        let full_name = hosts
+            .lines()
+            .flat_map(|line| line.split('#').next().unwrap_or_default().split_whitespace().skip(1))
+            .find(|candidate| candidate.starts_with(&prefix) && is_domain(candidate))
+            .map_or_else(|| name.clone(), str::to_owned);
+        Self { name, full_name }
+    }
+
+    /// Completes an address without a domain with the name of this host.
+    fn mailbox(&self, address: MailAddress) -> Result<Mailbox, String> {
+        let (user, domain) = (&address.user, address.domain.as_ref().unwrap_or(&self.full_name));
+        let complete = Address::new(user, domain)
+            .map_err(|error| format!("'{user}@{domain}' is not a mail address: {error}"))?;
+        Ok(Mailbox::new(address.name, complete))
+    }
 }
 
 fn server(alert: &Alert) -> Result<(&str, u16), String> {
@@ -57,14 +126,13 @@ fn server(alert: &Alert) -> Result<(&str, u16), String> {
     }
 }
 
-fn message(alert: &Alert) -> Result<Message, String> {
-    let address = |what: &str, text: &str| {
-        text.parse::<Mailbox>().map_err(|error| format!("{what} `{text}` is no address: {error}"))
-    };
-    let host = nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned();
-    let usual = format!("cluster@{host}");
-    let from = address("mail_from", alert.option("mail_from").unwrap_or(&usual))?;
-    let to = address("the recipient", alert.recipient("an address")?)?;
+fn message(alert: &Alert, local: &LocalHost) -> Result<Message, String> {
+    let host = &local.name;
+    let default = format!("cluster@{host}");
+    let from = MailAddress::parse(alert.option("mail_from").unwrap_or(&default))
+        .map_err(|error| format!("mail_from: {error}"))?;
+    let recipients = MailAddress::parse_list(alert.recipient("an address")?)
+        .map_err(|error| format!("the recipient {error}"))?;
     let mut text = format!("{}\n\n", alert.sentence());
     for name in ["timestamp", "node", "rsc", "task", "desc", "rc", "target_rc"] {
         let value = alert.value(name);
@@ -73,9 +141,13 @@ fn message(alert: &Alert) -> Result<Message, String> {
         }
     }
     text.push_str(&format!("\nTold by {host}. 'pcs status history' there tells more.\n"));
-    let message = Message::builder()
-        .from(from)
-        .to(to)
+    let time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
+    let id = format!("<{time}.{}@{}>", std::process::id(), local.full_name);
+    let mut builder = Message::builder().from(local.mailbox(from)?).message_id(Some(id));
+    for recipient in recipients {
+        builder = builder.to(local.mailbox(recipient)?);
+    }
+    let message = builder
         .subject(format!("Cluster: {}", alert.sentence()))
         .header(ContentType::TEXT_PLAIN)
         .body(text);
@@ -111,6 +183,9 @@ mod tests {
                     b"354 go on\r\n"
                 }
                 Some("QUIT") => break,
+                Some("EHLO") => b"250-test\r\n250 AUTH PLAIN\r\n",
+                Some("AUTH") => b"235 welcome\r\n",
+                Some("RCPT") if line.contains("<gone@") => b"550 no such user\r\n",
                 _ => b"250 fine\r\n",
             };
             stream.write_all(answer).unwrap();
@@ -135,9 +210,48 @@ mod tests {
             "RCPT TO:<admin@example.org>",
             "Subject: Cluster: monitor of web on ser1 failed: not running",
             "rsc: web",
+            "Message-ID: <",
+            &format!("EHLO {}\n", LocalHost::read().full_name),
         ] {
             assert!(mail.contains(part), "{part}\n{mail}");
         }
+    }
+
+    /// Sends a mail to a server that takes this many connections. Returns the result and the dialogue.
+    fn deliver(connections: usize, options: &[(&str, &str)]) -> (Result<(), String>, String) {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let server = listener.local_addr().unwrap().to_string();
+        let taken =
+            std::thread::spawn(move || (0..connections).map(|_| take_mail(&listener)).collect());
+        let result = send(&failed_monitor(&[options, &[("smtp_server", &server)]].concat()));
+        (result, taken.join().unwrap())
+    }
+
+    #[test]
+    fn a_list_reaches_all_addresses_that_the_server_accepts() {
+        let list = "gone@example.org, root, \"Doe, J.\" <j@example.org>";
+        let (result, dialogue) = deliver(3, &[("CRM_alert_recipient", list)]);
+        assert!(result.unwrap_err().starts_with("cannot send the mail to gone@example.org"));
+        let root = format!("RCPT TO:<root@{}>\nDATA", LocalHost::read().full_name);
+        assert!(dialogue.contains(&root), "{dialogue}");
+        assert!(dialogue.contains("RCPT TO:<j@example.org>\nDATA"), "{dialogue}");
+    }
+
+    #[test]
+    fn a_password_is_sent_without_tls_only_on_request() {
+        let login = [("CRM_alert_recipient", "root"), ("smtp_user", "me"), ("smtp_password", "x")];
+        let (result, dialogue) = deliver(1, &login);
+        assert!(!dialogue.contains("AUTH"), "{dialogue}");
+        assert!(result.unwrap_err().contains("smtp_security=none"));
+        let (result, dialogue) = deliver(1, &[&login[..], &[("smtp_security", "none")]].concat());
+        assert!(result.is_ok() && dialogue.contains("AUTH PLAIN"), "{dialogue}");
+    }
+
+    #[test]
+    fn the_domain_of_the_host_comes_from_the_hosts_file() {
+        let hosts = "# 10.0.0.9 ser1.old\n10.0.0.10 ser10.lab ser10\n10.0.0.1 ser1.lab ser1\n";
+        assert_eq!(LocalHost::new("ser1".to_owned(), hosts).full_name, "ser1.lab");
+        assert_eq!(LocalHost::new("ser2".to_owned(), hosts).full_name, "ser2");
     }
 
     #[test]
@@ -158,7 +272,7 @@ mod tests {
     fn what_is_wrong_is_named() {
         let why = |variables: &[(&str, &str)]| send(&failed_monitor(variables)).unwrap_err();
         assert!(why(&[]).contains("recipient add"));
-        assert!(why(&[("CRM_alert_recipient", "nobody")]).contains("`nobody` is no address"));
+        assert!(why(&[("CRM_alert_recipient", "a b")]).contains("'a b' is not a mail address"));
         let to = ("CRM_alert_recipient", "a@example.org");
         let from = ("mail_from", "b@example.org");
         assert!(why(&[to, from, ("smtp_security", "ssl")]).contains("starttls"));

@@ -1,6 +1,7 @@
-//! `systole:webhook`: a request for each event. The recipient is an address of the web; the body is JSON whose
+//! `systole:webhook`: a request for each event. The recipient is a URL; the body is JSON whose
 //! `text` is the sentence that chat programs show.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Map, Value};
@@ -10,19 +11,35 @@ use ureq::tls::{RootCerts, TlsConfig};
 use super::Alert;
 
 /// The alert itself has 30 seconds.
-const PATIENCE: Duration = Duration::from_secs(20);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(super) fn post(alert: &Alert) -> Result<(), String> {
     let url = alert.recipient("an address like https://example.org/hook")?;
-    let tls = TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build();
-    let agent: Agent =
-        Agent::config_builder().timeout_global(Some(PATIENCE)).tls_config(tls).build().into();
+    let tls = TlsConfig::builder()
+        .root_certs(RootCerts::PlatformVerifier)
+        .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
+        .build();
+    let agent: Agent = Agent::config_builder()
+        .timeout_global(Some(REQUEST_TIMEOUT))
+        .tls_config(tls)
+        // ureq would follow a redirect with a GET, without the event
+        .max_redirects(0)
+        .http_status_as_error(false)
+        .build()
+        .into();
     let mut request = agent.post(url).header("Content-Type", "application/json");
     if let Some(value) = alert.option("webhook_authorization") {
         request = request.header("Authorization", value);
     }
-    let sent = request.send(body(alert).to_string());
-    sent.map(drop).map_err(|error| format!("{} did not take it: {error}", host(url)))
+    let host = host(url);
+    let response = request.send(body(alert).to_string());
+    match response.map_err(|error| format!("cannot send the event to {host}: {error}"))?.status() {
+        status if status.is_success() => Ok(()),
+        status if status.is_redirection() => Err(format!(
+            "{host} redirects the request ({status}): make the final URL the recipient"
+        )),
+        status => Err(format!("{host} refused the event: {status}")),
+    }
 }
 
 /// Returns the host of an address; the rest may hold a password, or the key of a chat room.
@@ -84,6 +101,21 @@ mod tests {
         let body: Value = serde_json::from_str(body).unwrap();
         assert_eq!(body["text"], "monitor of web on ser1 failed: not running");
         assert_eq!((&body["rsc"], body.get("PATH")), (&Value::from("web"), None));
+    }
+
+    #[test]
+    fn a_redirect_is_a_failure() {
+        let (done, _) = posted("301 Moved Permanently\r\nLocation: /new");
+        assert!(done.unwrap_err().contains("redirects the request (301"));
+    }
+
+    #[test]
+    fn a_server_without_tls_gives_an_error_for_https() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("https://{}/", listener.local_addr().unwrap());
+        std::thread::spawn(move || drop(listener.accept()));
+        let error = post(&failed_monitor(&[("CRM_alert_recipient", &url)])).unwrap_err();
+        assert!(error.starts_with("cannot send the event to 127.0.0.1"), "{error}");
     }
 
     #[test]

@@ -50,11 +50,14 @@ const TIMEOUT_MS: u64 = 30_000;
 const TIME_FORMAT: &str = "%H:%M:%S.%06N";
 
 impl Happened {
-    /// Tells whether alerts are sent for an operation. A successful monitor sends none.
+    /// Tells whether alerts are sent for an operation. A probe with the expected result sends none.
+    ///
+    /// The executor reports a recurring monitor when it first ends and when its result changes.
     pub fn is_worth_telling(record: &OpRecord) -> bool {
         let went_well = record.status == ExecStatus::Done && record.rc == record.target_rc();
         let ended = !matches!(record.status, ExecStatus::Pending | ExecStatus::Cancelled);
-        ended && (record.action != AgentAction::Monitor || !went_well)
+        let is_probe = record.action == AgentAction::Monitor && record.interval_ms == 0;
+        ended && !(is_probe && went_well)
     }
 
     fn kind(&self) -> &'static str {

@@ -43,7 +43,7 @@ impl Alerts {
             set("version", env!("CARGO_PKG_VERSION").to_owned());
             set("node_sequence", self.sequence.to_string());
             set("timestamp_epoch", now.timestamp().as_second().to_string());
-            set("timestamp_usec", (now.timestamp().subsec_nanosecond() / 1000).to_string());
+            set("timestamp_usec", written(&now, "%06N"));
             let timestamp = written(&now, &call.time_format);
             call.environment.insert("CRM_alert_timestamp".to_owned(), timestamp);
             let id = call.id.clone();
@@ -151,5 +151,7 @@ mod tests {
         ] {
             assert_eq!(written(&at, format), text, "{format}");
         }
+        let early: jiff::Timestamp = "2026-01-02T03:04:05.000042Z".parse().unwrap();
+        assert_eq!(written(&early.to_zoned(jiff::tz::TimeZone::UTC), "%06N"), "000042");
     }
 }
