@@ -1,7 +1,8 @@
 //! What the kernel does with connections: one type for its own balancer and for rules of nftables.
 
 use std::collections::BTreeMap;
-use std::io;
+use std::path::Path;
+use std::{fs, io};
 
 use crate::core::{Balancer, Forward, Place, Rates, Settings, Table};
 use crate::ipvs::{self, Ipvs};
@@ -90,6 +91,14 @@ impl Kernel {
         is_there
     }
 
+    /// Describes a chain of a firewall that drops the connections that this director forwards.
+    pub(crate) async fn blocking_chain(&self, settings: &Settings) -> Option<String> {
+        if self.balancer == Balancer::Ipvs || settings.forward == Forward::Direct {
+            return None;
+        }
+        nftables::blocking_chain(settings).await
+    }
+
     /// Tells whether shares of servers must make up for the connections that there are, because the kernel does not
     /// look at them itself.
     pub(crate) fn needs_shares(&self) -> bool {
@@ -143,15 +152,30 @@ fn prepare(settings: &Settings, balancer: Balancer) -> Result<(), String> {
     }
     let is_ipv4 = settings.servers.iter().any(|server| server.ip.is_ipv4());
     let is_ipv6 = settings.servers.iter().any(|server| server.ip.is_ipv6());
-    for (file, is_wanted) in [
-        ("/proc/sys/net/ipv4/ip_forward", is_ipv4),
-        ("/proc/sys/net/ipv6/conf/all/forwarding", is_ipv6),
-    ] {
-        let is_on = || std::fs::read_to_string(file).is_ok_and(|text| text.trim() != "0");
-        if is_wanted && !is_on() {
-            std::fs::write(file, "1")
-                .map_err(|error| format!("cannot write 1 to {file}: {error}"))?;
+    let ipv4 = Path::new("/proc/sys/net/ipv4/ip_forward");
+    if is_ipv4 && !is_on(ipv4) {
+        set(ipv4, "1")?;
+    }
+    let interfaces = Path::new("/proc/sys/net/ipv6/conf");
+    let ipv6 = interfaces.join("all/forwarding");
+    if is_ipv6 && !is_on(&ipv6) {
+        // With forwarding on, the kernel drops the routes from router advertisements unless `accept_ra` is 2.
+        for interface in fs::read_dir(interfaces).into_iter().flatten().flatten() {
+            let accepts = interface.path().join("accept_ra");
+            if is_on(&accepts) && !is_on(&interface.path().join("forwarding")) {
+                set(&accepts, "2")?;
+            }
         }
+        set(&ipv6, "1")?;
     }
     Ok(())
+}
+
+fn is_on(setting: &Path) -> bool {
+    fs::read_to_string(setting).is_ok_and(|text| text.trim() != "0")
+}
+
+fn set(setting: &Path, value: &str) -> Result<(), String> {
+    let failed = |error| format!("cannot write {value} to {}: {error}", setting.display());
+    fs::write(setting, value).map_err(failed)
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use crate::cluster::{Cluster, ClusterPlan, PASSWORD};
+use crate::enter::find_program;
 use crate::face::{out, pause};
 use crate::hosts::LabError;
 use crate::web_client::{Seen, WebClient, ask};
@@ -16,6 +17,10 @@ const ADDRESS: SocketAddr =
 /// After this long without what must come the demo has failed.
 const PATIENCE: Duration = Duration::from_secs(60);
 
+/// The programs that the hosts run, with their packages.
+const PROGRAMS: [(&str, &str); 3] =
+    [("nft", "nftables"), ("python3", "python3"), ("ss", "iproute2")];
+
 /// Shows it; returns whether the client went on.
 pub(crate) fn run(
     program: &Path,
@@ -23,6 +28,14 @@ pub(crate) fn run(
     token_ms: Option<u64>,
     keep: bool,
 ) -> Result<bool, LabError> {
+    let missing = PROGRAMS.iter().filter(|(program, _)| find_program(program).is_none());
+    let missing: Vec<_> = missing.collect();
+    for (program, package) in &missing {
+        out(&format!("This demo needs `{program}`: install the package {package}."));
+    }
+    if !missing.is_empty() {
+        return Ok(false);
+    }
     out(
         "Booting two directors (ser1, ser2), two web servers (ser3, ser4) and a client on one bridge ...",
     );

@@ -8,10 +8,15 @@ use lab::web_client::{WebClient, ask};
 
 use crate::world::{Told, World, want};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] =
-    &[("requests_are_balanced_and_go_on_without_a_server_and_without_a_director", || {
+pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+    ("requests_are_balanced_and_go_on_without_a_server_and_without_a_director", || {
         World::tell(4, 1, balance)
-    })];
+    }),
+    ("the_next_director_knows_the_servers_and_waits_for_no_check", || World::tell(4, 1, hand_over)),
+    ("a_director_keeps_advertised_routes_and_notices_a_udp_server_without_power", || {
+        World::tell(3, 1, datagrams)
+    }),
+];
 
 const ADDRESS: &str = "172.25.0.100:80";
 
@@ -48,7 +53,8 @@ pub(crate) fn answered_by(world: &World, servers: &[&str]) -> Told {
     world.wait(&what, || Ok(answering()?.as_ref() == Some(&wanted)))
 }
 
-fn balance(world: &mut World) -> Told {
+/// Makes a cluster of the first two hosts, and web servers of the other two.
+fn set_up(world: &World) -> Told {
     for line in [
         "pcs host auth ser1 ser2 -u hacluster -p laboratory",
         "pcs cluster setup balancer ser1 ser2 totem token=1000",
@@ -62,6 +68,11 @@ fn balance(world: &mut World) -> Told {
     for (host, name) in [(2, "ser3"), (3, "ser4")] {
         serve(world, host, 80, name)?;
     }
+    Ok(())
+}
+
+fn balance(world: &mut World) -> Told {
+    set_up(world)?;
     let refused = "pcs director create web 172.25.0.100:80 server=172.25.0.3 scheduler=sed";
     world.refuses(0, refused, &["scheduler=sed needs the kernel's balancer"])?;
     world.does(
@@ -159,4 +170,101 @@ fn balance(world: &mut World) -> Told {
     world.says(other, "pcs resource config", &[]).and_then(|said| {
         want(!said.stdout.contains("web"), || format!("something is left:\n{}", said.stdout))
     })
+}
+
+fn hand_over(world: &mut World) -> Told {
+    set_up(world)?;
+    // On a node with the file `hang`, no check ever ends.
+    let script = "while [ -e /tmp/hang ]; do sleep 1; done; [ ! -e /tmp/dead-$1 ]";
+    for host in [0, 1] {
+        world.does(host, &format!("echo '{script}' > /etc/check && chmod +x /etc/check"))?;
+    }
+    world.does(
+        0,
+        "pcs director create web 172.25.0.100:80 server=172.25.0.3 server=172.25.0.4 \
+         check='exec:/etc/check %h' interval=200ms timeout=1h return=1h scheduler=rr --wait",
+    )?;
+    world.does(0, "pcs resource update web op monitor interval=1s --wait")?;
+    let home = world.started(0, "web")?;
+    let other = 1 - home;
+    answered_by(world, &["ser3", "ser4"])?;
+    world.refuses(home, "pgrep -f 'etc/chec[k] %h'", &[])?;
+
+    world.does(home, "nft flush table ip systole_web")?;
+    answered_by(world, &["ser3", "ser4"])?;
+
+    let chain = "'{ type filter hook forward priority 0; policy drop; }'";
+    world
+        .does(home, &format!("nft add table inet wall && nft add chain inet wall gate {chain}"))?;
+    world.does(home, "nft add rule inet wall gate ct state established accept")?;
+    let warning = "chain gate of table inet wall drops the connections";
+    world.until_says(other, "pcs director status", &[warning])?;
+    world.refuses(other, "pcs cluster doctor", &[warning])?;
+    world.does(home, "nft add rule inet wall gate ct status dnat accept")?;
+    world.until_silent(other, "pcs director status", warning)?;
+    answered_by(world, &["ser3", "ser4"])?;
+
+    world.does(home, "touch /tmp/dead-172.25.0.4")?;
+    world.until_says(other, "pcs director status", &["172.25.0.4  down", "its check ends"])?;
+    world.until_says(other, "attrd_updater -n servers-of-web -Q -A", &[" ud\""])?;
+    world.does(other, "touch /tmp/hang")?;
+    world.crash(home)?;
+    world.started_on(other, "web-ip", other)?;
+    answered_by(world, &["ser3"])?;
+    world.says(other, "pcs director status", &["down under the previous director"])?;
+    world.does(other, "rm /tmp/hang")?;
+    world.until_says(
+        other,
+        "pcs director status",
+        &["172.25.0.4  down", "answers, and gets clients at"],
+    )?;
+
+    // A missing program is named at once.
+    world.does(
+        other,
+        "pcs resource disable web --wait && mount --bind /dev/null $(command -v nft)",
+    )?;
+    let package = ["install the package nftables"];
+    world.refuses(other, "pcs director create more 172.25.0.101:80 server=172.25.0.3", &package)?;
+    world.refuses(other, "systole demo --balancer", &package)?;
+    world.does(other, "pcs resource enable web")?;
+    world.until_says(other, "pcs director status", &["it did not start on", "nft"])
+}
+
+/// Sends a router advertisement on `eth0`.
+const ADVERTISE: &str = "python3 -c \"from socket import *; s = socket(AF_INET6, SOCK_RAW, 58); \
+    s.setsockopt(41, IPV6_MULTICAST_HOPS, 255); \
+    s.sendto(bytes([134, 0, 0, 0, 64, 0, 7, 8] + [0] * 8), ('ff02::1', 0, 0, if_nametoindex('eth0')))\"";
+
+/// The agent runs without a cluster here. Its log tells how the servers are.
+fn datagrams(world: &mut World) -> Told {
+    for host in [0, 1] {
+        world.does(host, "echo 0 > /proc/sys/net/ipv6/conf/eth0/disable_ipv6")?;
+    }
+    world.does(
+        0,
+        "cd /proc/sys/net/ipv6/conf && echo 0 > all/forwarding && echo 1 > eth0/accept_ra",
+    )?;
+    world.wait("an advertised route", || {
+        world.run(1, ADVERTISE)?;
+        Ok(world.does(0, "ip -6 route show default")?.stdout.contains("proto ra"))
+    })?;
+    let listen = "python3 -c \"from socket import *; import time; s = socket(AF_INET, SOCK_DGRAM); \
+                  s.bind(('', 514)); time.sleep(3600)\"";
+    world.does(2, &format!("(setsid {listen} >/dev/null 2>&1 </dev/null &)"))?;
+    // No host has 172.25.0.77.
+    let agent = "OCF_RESOURCE_INSTANCE=logs OCF_RESKEY_virtual='172.25.0.100:514 [fd00::100]:514' \
+                 OCF_RESKEY_server='172.25.0.3 172.25.0.77 fd00::3,check=none' OCF_RESKEY_protocol=udp \
+                 OCF_RESKEY_interval=200ms OCF_RESKEY_timeout=1s OCF_RESKEY_retries=0 \
+                 systole agent ocf:systole:director";
+    world.does(0, &format!("{agent} start"))?;
+    world.says(0, "ip -6 route show default", &["proto ra"])?;
+    let rules = "nft list table ip systole_logs";
+    world.until_says(0, rules, &["dnat to 172.25.0.3:514"])?;
+    world.wait("the absent server to be down", || {
+        Ok(world.log(0).contains("server 172.25.0.77 is down: it cannot be reached"))
+    })?;
+    world.crash(2)?;
+    world.until_silent(0, rules, "dnat to")?;
+    world.does(0, &format!("{agent} stop")).map(drop)
 }

@@ -107,7 +107,7 @@ A server that is down gets no new clients, but its connections are not ended.
     </parameter>
     <parameter name="check" reloadable="1">
       <longdesc lang="en">
-tcp, http:/path, https:/path, smtp, dns:NAME, udp, ping, command:LINE or none. In a command line %h is the server's address and %p its port.
+tcp, http:/path, https:/path, smtp, dns:NAME, udp, ping, command:LINE, exec:PROGRAM or none. In a command %h is the server's address and %p its port; exec: runs it without a shell, and user= and group= may precede the program. An HTTP check can have several pages, each followed by its own status=, expect=, digest=, virtualhost= and follow=yes. type= and protocol=tcp may follow a DNS name.
       </longdesc>
       <shortdesc lang="en">How servers are checked</shortdesc>
       <content type="string" default="tcp"/>
@@ -121,7 +121,7 @@ A regular expression for checks with http, https, smtp and command.
     </parameter>
     <parameter name="status" reloadable="1">
       <longdesc lang="en">
-A status like 200, or "any". The default accepts 200 to 399.
+Codes and ranges like 200-299,401, or "any". The default accepts 200 to 399.
       </longdesc>
       <shortdesc lang="en">Status that an answer by HTTP must have</shortdesc>
       <content type="string"/>

@@ -12,23 +12,27 @@ use crate::core::Status;
 /// So much of an answer is looked at.
 const ANSWER_MAX: usize = 1 << 20;
 
+const NOT_HTTP: &str = "its answer is not HTTP";
+
 /// What is asked for and what must come back.
 #[derive(Clone, Copy, Debug)]
 pub struct HttpRequest<'a> {
     pub path: &'a str,
     pub host: Option<&'a str>,
-    pub status: Status,
+    pub status: &'a Status,
     pub expect: Option<&'a Regex>,
     pub digest: Option<&'a str>,
+    /// Whether a redirect is returned instead of checked.
+    pub follows: bool,
 }
 
 impl HttpRequest<'_> {
-    /// Sends the request and checks the response.
+    /// Sends the request and checks the response. Returns the location of a redirect that is to be followed.
     pub async fn send(
         &self,
         mut stream: impl AsyncRead + AsyncWrite + Unpin,
         address: SocketAddr,
-    ) -> Plain {
+    ) -> Result<Option<String>, String> {
         let broke = |error: std::io::Error| format!("the connection broke: {error}");
         let host = self.host.map_or_else(|| address.to_string(), str::to_owned);
         let request = format!(
@@ -39,7 +43,7 @@ impl HttpRequest<'_> {
         stream.write_all(request.as_bytes()).await.map_err(broke)?;
         stream.flush().await.map_err(broke)?;
         let mut answer = Vec::new();
-        let mut is_checked = false;
+        let mut status = None;
         while answer.len() < ANSWER_MAX {
             // many servers end an encrypted connection without the message that announces it
             let length = match stream.read_buf(&mut answer).await {
@@ -47,17 +51,25 @@ impl HttpRequest<'_> {
                 Err(error) if error.kind() == std::io::ErrorKind::UnexpectedEof => 0,
                 Err(error) => return Err(broke(error)),
             };
-            if !is_checked && (answer.contains(&b'\n') || length == 0) {
-                self.check_status(&answer)?;
-                is_checked = true;
+            if status.is_none() && (answer.contains(&b'\n') || length == 0) {
+                let code = status_code(&answer)?;
+                if !self.is_redirect(code) {
+                    self.status.check(code)?;
+                }
+                status = Some(code);
             }
             if length == 0 || is_whole(&answer) {
                 break;
             }
         }
+        let status = status.ok_or(NOT_HTTP)?;
+        if let Some(location) = header(&answer, "location").filter(|_| self.is_redirect(status)) {
+            return Ok(Some(location));
+        }
+        self.status.check(status)?;
         let body = head_length(&answer).and_then(|head| answer.get(head..)).unwrap_or_default();
         self.check_digest(body)?;
-        as_expected(body, self.expect)
+        as_expected(body, self.expect).map(|()| None)
     }
 
     fn check_digest(&self, body: &[u8]) -> Plain {
@@ -72,24 +84,24 @@ impl HttpRequest<'_> {
         }
     }
 
-    fn check_status(&self, answer: &[u8]) -> Plain {
-        let line = answer.split(|byte| *byte == b'\n').next().unwrap_or_default();
-        let line = String::from_utf8_lossy(line);
-        let mut words = line.split_whitespace();
-        let status =
-            words.next().filter(|word| word.starts_with("HTTP/")).and_then(|_| words.next());
-        let status: Option<u16> = status.and_then(|status| status.parse().ok());
-        match (status, self.status) {
-            (None, _) => Err("its answer is not HTTP".to_owned()),
-            (Some(status), Status::Only(wanted)) if status != wanted => {
-                Err(format!("its answer is {status} instead of {wanted}"))
-            }
-            (Some(status), Status::Good) if !(200..400).contains(&status) => {
-                Err(format!("its answer is {status}"))
-            }
-            (Some(_), _) => Ok(()),
-        }
+    fn is_redirect(&self, status: u16) -> bool {
+        self.follows && matches!(status, 301..=303 | 307 | 308)
     }
+}
+
+fn status_code(answer: &[u8]) -> Result<u16, String> {
+    let line = answer.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    let line = String::from_utf8_lossy(line);
+    let mut words = line.split_whitespace();
+    let status = words.next().filter(|word| word.starts_with("HTTP/")).and_then(|_| words.next());
+    status.and_then(|status| status.parse().ok()).ok_or_else(|| NOT_HTTP.to_owned())
+}
+
+fn header(answer: &[u8], name: &str) -> Option<String> {
+    let head = String::from_utf8_lossy(&answer[..head_length(answer)?]);
+    let mut fields = head.lines().filter_map(|line| line.split_once(':'));
+    let (_, value) = fields.find(|(field, _)| field.eq_ignore_ascii_case(name))?;
+    Some(value.trim().to_owned())
 }
 
 fn head_length(answer: &[u8]) -> Option<usize> {
@@ -99,8 +111,6 @@ fn head_length(answer: &[u8]) -> Option<usize> {
 /// Tells whether all has come that the answer says it has: some servers do not close.
 fn is_whole(answer: &[u8]) -> bool {
     let Some(head) = head_length(answer) else { return false };
-    let text = String::from_utf8_lossy(&answer[..head]).to_ascii_lowercase();
-    let length = text.lines().find_map(|line| line.strip_prefix("content-length:"));
-    let length: Option<usize> = length.and_then(|length| length.trim().parse().ok());
+    let length: Option<usize> = header(answer, "content-length").and_then(|text| text.parse().ok());
     length.is_some_and(|length| answer.len() - head >= length)
 }

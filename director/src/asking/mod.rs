@@ -2,11 +2,14 @@
 
 mod connecting;
 mod http;
+mod pages;
 mod programs;
 pub mod replies;
 mod simple;
 mod tls;
+mod udp;
 
+use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,8 +24,10 @@ use crate::core::{Answer, Check, Probe, Settings};
 #[derive(Clone, Debug)]
 pub(crate) struct Asker {
     timeout: Duration,
-    expect: Option<Regex>,
+    /// The regular expressions of the settings, by their text.
+    patterns: Arc<BTreeMap<String, Regex>>,
     tls: Arc<rustls::ClientConfig>,
+    udp: udp::UdpCheck,
 }
 
 /// The end of a check that knows nothing of weights: well, or the reason why not.
@@ -30,20 +35,36 @@ type Plain = Result<(), String>;
 
 impl Asker {
     pub(crate) fn new(settings: &Settings) -> Self {
+        let checks = settings.servers.iter().filter_map(|server| server.check.as_ref());
+        let pages = checks.chain(&settings.check).flat_map(|check| match check {
+            Check::Http(pages) => pages.as_slice(),
+            _ => &[],
+        });
+        let texts = pages.filter_map(|page| page.expect.as_ref()).chain(&settings.expect);
+        // The settings have validated them.
+        let patterns = texts.filter_map(|text| Some((text.clone(), Regex::new(text).ok()?)));
         Self {
             timeout: Duration::from_millis(settings.timing.timeout_ms),
-            // it was read before, so it is a good one
-            expect: settings.expect.as_deref().and_then(|text| Regex::new(text).ok()),
+            patterns: Arc::new(patterns.collect()),
             tls: tls::configuration(),
+            udp: udp::UdpCheck::default(),
         }
     }
 
-    /// Asks, and waits no longer than the answer may take.
-    pub(crate) async fn ask(&self, probe: &Probe) -> Answer {
-        match tokio::time::timeout(self.timeout, self.asked(probe)).await {
-            Ok(answer) => answer,
-            Err(_) => Err(late(self.timeout)),
-        }
+    /// Takes other settings, and keeps what the checks have learned about hosts.
+    pub(crate) fn change(&mut self, settings: &Settings) {
+        *self = Self { udp: self.udp.clone(), ..Self::new(settings) };
+    }
+
+    fn pattern(&self, text: Option<&String>) -> Option<&Regex> {
+        self.patterns.get(text?)
+    }
+
+    async fn in_time<T>(
+        &self,
+        check: impl Future<Output = Result<T, String>>,
+    ) -> Result<T, String> {
+        tokio::time::timeout(self.timeout, check).await.unwrap_or_else(|_| Err(late(self.timeout)))
     }
 
     /// Asks several servers whether they take connections, and passes on each answer when it is there.
@@ -55,41 +76,31 @@ impl Asker {
         connecting::accept(&addresses, self.timeout, answer).await;
     }
 
-    async fn asked(&self, probe: &Probe) -> Answer {
+    /// Checks a server, and waits no longer than the answer may take.
+    pub(crate) async fn ask(&self, probe: &Probe) -> Answer {
         let address = address(probe);
-        let expect = self.expect.as_ref();
+        let expect = self.pattern(probe.expect.as_ref());
         let plain = match &probe.check {
             Check::Tcp => {
                 let mut answer = Ok(());
                 connecting::accept(&[address], self.timeout, |_, plain| answer = plain).await;
                 answer
             }
-            Check::Http { path, tls } => self.page(probe, address, path, *tls).await,
-            Check::Smtp => replies::smtp(simple::connect(address).await?, expect).await,
-            Check::Dns(name) => simple::name_server(address, name).await,
-            Check::Udp => simple::datagram(address, self.timeout).await,
-            Check::Ping => simple::echo(probe.ip).await,
-            Check::Command(line) => return programs::check(line, probe, expect).await,
+            Check::Http(pages) => self.pages(probe, pages).await,
+            Check::Smtp => {
+                let greeting =
+                    async { replies::smtp(simple::connect(address).await?, expect).await };
+                self.in_time(greeting).await
+            }
+            Check::Dns(query) => self.in_time(simple::name_server(address, query)).await,
+            Check::Udp => self.udp.run(address, self.timeout).await,
+            Check::Ping => self.in_time(simple::echo(probe.ip)).await,
+            Check::Command(program) => {
+                return self.in_time(programs::check(program, probe, expect)).await;
+            }
             Check::Unchecked => Ok(()),
         };
         plain.map(|()| None)
-    }
-
-    async fn page(&self, probe: &Probe, address: SocketAddr, path: &str, is_tls: bool) -> Plain {
-        let request = HttpRequest {
-            path,
-            host: probe.host.as_deref(),
-            status: probe.status,
-            digest: probe.digest.as_deref(),
-            expect: self.expect.as_ref(),
-        };
-        let stream = simple::connect(address).await?;
-        if is_tls {
-            let stream = tls::encrypt(&self.tls, stream, address, probe.host.as_deref());
-            request.send(stream.await?, address).await
-        } else {
-            request.send(stream, address).await
-        }
     }
 }
 
@@ -123,5 +134,7 @@ fn as_expected(text: &[u8], expect: Option<&Regex>) -> Plain {
     }
 }
 
+#[cfg(test)]
+mod real_servers;
 #[cfg(test)]
 mod tests;

@@ -2,11 +2,12 @@
 
 use std::process::{Output, Stdio};
 
+use nix::unistd::{self, User};
 use regex::bytes::Regex;
 use tokio::process::Command;
 
 use super::as_expected;
-use crate::core::{Answer, Probe};
+use crate::core::{Answer, Probe, Program};
 use crate::nftables::path;
 
 /// Kills all that a command has started when nobody waits for it any more.
@@ -25,18 +26,35 @@ impl Drop for Group {
     }
 }
 
-/// Runs a command line to its end.
-pub(crate) async fn run(line: &str) -> Result<Output, String> {
-    let failed = |error: std::io::Error| format!("`{line}` cannot be run: {error}");
-    let child = Command::new("/bin/sh")
-        .args(["-c", line])
-        .env("PATH", path())
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .process_group(0)
-        .spawn()
-        .map_err(failed)?;
+/// Prepares a program; `words` are its file and arguments.
+fn command(program: &Program, words: &[String]) -> Result<Command, String> {
+    let (file, arguments) = words.split_first().ok_or("there is no program")?;
+    let mut command = Command::new(file);
+    command.args(arguments).env("PATH", path()).process_group(0);
+    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    if let Some(names) = &program.user {
+        let user = names.split(',').find_map(|name| User::from_name(name).ok().flatten());
+        let user = user.ok_or_else(|| format!("there is no user {names}"))?;
+        command.uid(user.uid.as_raw()).gid(user.gid.as_raw());
+    }
+    if let Some(name) = &program.group {
+        let group = unistd::Group::from_name(name).ok().flatten();
+        command.gid(group.ok_or_else(|| format!("there is no group {name}"))?.gid.as_raw());
+    }
+    Ok(command)
+}
+
+/// Runs a program to its end.
+pub(crate) async fn run(program: &Program) -> Result<Output, String> {
+    let failed = |error: std::io::Error| format!("`{}` cannot be run: {error}", program.name());
+    let child = match command(program, &program.words)?.spawn() {
+        // A script without a `#!` line is one for the shell.
+        Err(error) if error.raw_os_error() == Some(nix::libc::ENOEXEC) => {
+            command(program, &[&["/bin/sh".to_owned()], &program.words[..]].concat())?.spawn()
+        }
+        spawned => spawned,
+    };
+    let child = child.map_err(failed)?;
     let mut group = Group(child.id());
     let output = child.wait_with_output().await.map_err(failed)?;
     // its number may be another's now
@@ -46,10 +64,8 @@ pub(crate) async fn run(line: &str) -> Result<Output, String> {
 
 /// Runs a check: `%h` and `%p` in its line are the server's address and port. An exit status from 2 on is a weight
 /// plus 2, where that was asked for.
-pub(super) async fn check(line: &str, probe: &Probe, expect: Option<&Regex>) -> Answer {
-    let port = probe.port.map(|port| port.to_string()).unwrap_or_default();
-    let line = line.replace("%h", &probe.ip.to_string()).replace("%p", &port);
-    let output = run(&line).await?;
+pub(super) async fn check(program: &Program, probe: &Probe, expect: Option<&Regex>) -> Answer {
+    let output = run(&program.for_server(probe.ip, probe.port)).await?;
     let weight = output.status.code().and_then(|code| u32::try_from(code).ok()?.checked_sub(2));
     let weight = weight.filter(|_| probe.is_dynamic);
     if output.status.success() || weight.is_some() {

@@ -1,38 +1,43 @@
-//! Checks that need a few packets: a connection, a name, a datagram, an echo.
+//! Checks that need a few packets: a connection, a name, an echo.
 
 use std::net::{IpAddr, SocketAddr, UdpSocket as StdSocket};
-use std::time::Duration;
 
 use socket2::{Domain, Protocol, Socket, Type};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream, UdpSocket};
 
 use super::replies::{self, DNS_ID};
 use super::{Plain, failed};
-
-/// A server that has no program on a port says so at once; silence after this is a good sign.
-const REFUSAL_PATIENCE: Duration = Duration::from_millis(300);
+use crate::core::DnsQuery;
 
 pub(super) async fn connect(address: SocketAddr) -> Result<TcpStream, String> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() };
     socket.map_err(|error| failed(&error))?.connect(address).await.map_err(|error| failed(&error))
 }
 
-async fn socket(address: SocketAddr) -> Result<UdpSocket, String> {
+pub(super) async fn socket(address: SocketAddr) -> Result<UdpSocket, String> {
     let any: IpAddr = if address.is_ipv4() { [0; 4].into() } else { [0_u16; 8].into() };
     let socket = UdpSocket::bind((any, 0)).await.map_err(|error| failed(&error))?;
     socket.connect(address).await.map_err(|error| failed(&error))?;
     Ok(socket)
 }
 
-/// Asks for the address of a name.
-pub(super) async fn name_server(address: SocketAddr, name: &str) -> Plain {
+/// Sends a query to a name server.
+pub(super) async fn name_server(address: SocketAddr, query: &DnsQuery) -> Plain {
+    let name = &query.name;
     // a new port for each question, which tells answers apart
     let mut question = vec![DNS_ID[0], DNS_ID[1], 1, 0, 0, 1, 0, 0, 0, 0, 0, 0];
     for label in name.split('.').filter(|label| !label.is_empty()) {
         question.push(u8::try_from(label.len()).unwrap_or(0));
         question.extend(label.as_bytes());
     }
-    question.extend([0, 0, 1, 0, 1]);
+    let [high, low] = query.record_type.to_be_bytes();
+    question.extend([0, high, low, 0, 1]);
+    if query.is_tcp {
+        let response = exchange(connect(address).await?, &question).await;
+        let response = response.map_err(|error| format!("the connection broke: {error}"))?;
+        return replies::dns(&response, name).unwrap_or(Err("its answer is not DNS".to_owned()));
+    }
     let socket = socket(address).await?;
     socket.send(&question).await.map_err(|error| failed(&error))?;
     let mut answer = [0; 512];
@@ -44,15 +49,13 @@ pub(super) async fn name_server(address: SocketAddr, name: &str) -> Plain {
     }
 }
 
-/// Sends an empty datagram and looks whether it is refused.
-pub(super) async fn datagram(address: SocketAddr, timeout: Duration) -> Plain {
-    let socket = socket(address).await?;
-    socket.send(&[]).await.map_err(|error| failed(&error))?;
-    let patience = REFUSAL_PATIENCE.min(timeout / 2);
-    match tokio::time::timeout(patience, socket.recv(&mut [0; 1])).await {
-        Ok(Err(error)) => Err(failed(&error)),
-        Ok(Ok(_)) | Err(_) => Ok(()),
-    }
+/// Sends a DNS message over TCP and returns the response. Each has its length in front.
+async fn exchange(mut stream: TcpStream, message: &[u8]) -> std::io::Result<Vec<u8>> {
+    let length = u16::try_from(message.len()).unwrap_or(u16::MAX).to_be_bytes();
+    stream.write_all(&[&length, message].concat()).await?;
+    let mut response = vec![0; usize::from(stream.read_u16().await?)];
+    stream.read_exact(&mut response).await?;
+    Ok(response)
 }
 
 /// Sends an echo request and waits for its answer.

@@ -10,7 +10,7 @@ use super::*;
 const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
 /// Asks once, with these parameters; tells whether the server is well.
-async fn ask(check: &str, port: u16, options: &[(&str, &str)]) -> Plain {
+pub(super) async fn ask(check: &str, port: u16, options: &[(&str, &str)]) -> Plain {
     answer(check, port, options).await.map(drop)
 }
 
@@ -44,7 +44,7 @@ async fn server(waits: bool, text: &'static str) -> u16 {
 }
 
 /// A port of this host on which nobody listens.
-async fn closed() -> u16 {
+pub(super) async fn closed() -> u16 {
     TcpListener::bind((HERE, 0)).await.unwrap().local_addr().unwrap().port()
 }
 
@@ -151,6 +151,18 @@ async fn a_command_gets_the_server_and_tells_by_its_exit_status() {
     assert!(answer("command:exit 1", 99, &dynamic).await.is_err());
     let slow = ask("command:sleep 60", 99, &[("timeout", "50ms")]).await;
     assert_eq!(slow, Err("no answer within 50 ms".into()));
+}
+
+#[tokio::test]
+async fn a_program_gets_its_words_unchanged_and_runs_as_its_user() {
+    let expect = [("expect", r"^\$HOME;\|a b\|99\|$")];
+    assert_eq!(ask("exec:printf %s| $HOME; 'a b' %p", 99, &expect).await, Ok(()));
+    let why = ask("exec:user=no-such-user true", 99, &[]).await;
+    assert_eq!(why, Err("there is no user no-such-user".into()));
+    if nix::unistd::geteuid().is_root() {
+        let check = "exec:user=no-such-user,nobody group=daemon id";
+        assert_eq!(ask(check, 99, &[("expect", r"\(nobody\) gid=\d+\(daemon\)")]).await, Ok(()));
+    }
 }
 
 #[tokio::test]

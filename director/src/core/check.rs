@@ -3,30 +3,25 @@
 use std::fmt;
 use std::net::IpAddr;
 
-use super::Protocol;
+use super::{DnsQuery, Page, Program, Protocol, Status};
 
 /// A kind of check.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Check {
     /// It takes a connection.
     Tcp,
-    /// It answers a request for this path.
-    Http {
-        /// The path with its leading slash.
-        path: String,
-        /// Whether the connection is encrypted.
-        tls: bool,
-    },
+    /// It serves each of these pages.
+    Http(Vec<Page>),
     /// It greets as a mail server.
     Smtp,
     /// It knows this name.
-    Dns(String),
+    Dns(DnsQuery),
     /// It does not refuse a datagram.
     Udp,
     /// It answers an echo request.
     Ping,
-    /// This command line succeeds; `%h` and `%p` are the server's address and port.
-    Command(String),
+    /// This program succeeds.
+    Command(Box<Program>),
     /// It is not checked, and always counts as well.
     Unchecked,
 }
@@ -38,37 +33,21 @@ impl Check {
     /// It is none; the text lists them.
     pub fn parse(text: &str) -> Result<Self, String> {
         let (kind, rest) = text.split_once(':').unwrap_or((text, ""));
-        let path = || {
-            if rest.starts_with('/') { rest.to_owned() } else { format!("/{rest}") }
-        };
-        let url =
-            rest.strip_prefix("http:").or_else(|| rest.strip_prefix("https:")).unwrap_or(rest);
-        let is_clean = !rest.chars().any(|letter| letter.is_whitespace() || letter.is_control());
         Ok(match kind {
             "tcp" if rest.is_empty() => Self::Tcp,
-            "http" | "https" if url.starts_with("//") => {
-                let host = url.trim_start_matches('/').split('/').next().unwrap_or_default();
-                return Err(format!(
-                    "`{text}` names a host, but each server is asked: write {kind}:/path, and virtualhost={host} for \
-                     the site"
-                ));
-            }
-            "http" | "https" if is_clean => Self::Http { path: path(), tls: kind == "https" },
-            "http" | "https" => return Err(format!("the path in `{text}` has blanks: write %20")),
+            "http" | "https" => Self::Http(Page::parse_list(text)?),
             "smtp" if rest.is_empty() => Self::Smtp,
-            "dns" if is_name(rest) => Self::Dns(rest.to_owned()),
-            "dns" => {
-                return Err(format!("`{text}` names nothing to look up; write dns:example.org"));
-            }
+            "dns" => Self::Dns(DnsQuery::parse(rest)?),
             "udp" if rest.is_empty() => Self::Udp,
             "ping" if rest.is_empty() => Self::Ping,
-            "command" if !rest.trim().is_empty() => Self::Command(rest.to_owned()),
+            "command" if !rest.trim().is_empty() => Self::Command(Program::shell(rest).into()),
+            "exec" if !rest.is_empty() => Self::Command(Program::parse(text)?.into()),
             "command" => return Err("`command:` needs a command line behind it".to_owned()),
             "none" if rest.is_empty() => Self::Unchecked,
             _ => {
                 return Err(format!(
                     "`{text}` is no check; there are tcp, http:/path, https:/path, smtp, dns:NAME, udp, ping, \
-                     command:LINE and none"
+                     command:LINE, exec:PROGRAM and none"
                 ));
             }
         })
@@ -86,55 +65,27 @@ impl Check {
     /// Tells whether there must be a port.
     pub(super) fn needs_port(&self) -> bool {
         match self {
-            Self::Tcp | Self::Http { .. } | Self::Smtp | Self::Dns(_) | Self::Udp => true,
+            Self::Tcp | Self::Http(_) | Self::Smtp | Self::Dns(_) | Self::Udp => true,
             Self::Ping | Self::Command(_) | Self::Unchecked => false,
         }
     }
 }
 
-/// Tells whether a text can be asked of a name server: labels of at most 63 bytes.
-fn is_name(text: &str) -> bool {
-    let labels = text.strip_suffix('.').unwrap_or(text);
-    text == "."
-        || (text.len() < 254
-            && labels.split('.').all(|label| (1..64).contains(&label.len()) && label.is_ascii()))
-}
-
+/// Names a check in messages, without its options.
 impl fmt::Display for Check {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Tcp => f.write_str("tcp"),
-            Self::Http { path, tls } => write!(f, "{}:{path}", if *tls { "https" } else { "http" }),
+            Self::Http(pages) => {
+                f.write_str(&pages.iter().map(Page::to_string).collect::<Vec<_>>().join(" "))
+            }
             Self::Smtp => f.write_str("smtp"),
-            Self::Dns(name) => write!(f, "dns:{name}"),
+            Self::Dns(query) => write!(f, "dns:{}", query.name),
             Self::Udp => f.write_str("udp"),
             Self::Ping => f.write_str("ping"),
-            Self::Command(line) => write!(f, "command:{line}"),
+            Self::Command(program) => write!(f, "command:{}", program.name()),
             Self::Unchecked => f.write_str("none"),
         }
-    }
-}
-
-/// The status that an HTTP answer must have.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Status {
-    /// One from 200 to 399.
-    Good,
-    /// Any: that the server answers is enough.
-    Any,
-    /// This one.
-    Only(u16),
-}
-
-impl Status {
-    /// Reads a status as it is written in a parameter.
-    pub(super) fn parse(text: &str) -> Result<Self, String> {
-        if text == "any" {
-            return Ok(Self::Any);
-        }
-        let code = text.parse().ok().filter(|code| (100..600).contains(code));
-        code.map(Self::Only)
-            .ok_or_else(|| format!("`{text}` is no status of HTTP like 200, nor any"))
     }
 }
 

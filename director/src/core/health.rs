@@ -26,6 +26,8 @@ pub struct Timing {
 pub enum Health {
     /// It has not answered yet, since it was not asked before.
     Unknown,
+    /// It was well under the previous director, and its first check here has not ended.
+    Presumed,
     /// It is well.
     Up,
     /// It is not.
@@ -50,7 +52,7 @@ pub enum Effect {
     Changed(Change),
 }
 
-/// A server is well again, or no longer, or it wants another weight.
+/// A server is up again, is down, is down for another reason, or wants another weight.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
     /// Which check found it.
@@ -59,6 +61,8 @@ pub struct Change {
     pub is_up: bool,
     /// Why.
     pub why: String,
+    /// The time until a server that is down but answers gets clients.
+    pub returns_in_ms: Option<u64>,
 }
 
 #[derive(Clone, Debug)]
@@ -70,6 +74,8 @@ struct Known {
     failures: u32,
     /// Since when a server that is down has answered.
     answers_since: Option<Monotonic>,
+    /// The reason for which a server that is down has failed its last check.
+    failure: Option<String>,
     /// When the check began that is under way.
     began: Option<Monotonic>,
 }
@@ -104,11 +110,21 @@ impl Monitor {
                     weight: None,
                     failures: 0,
                     answers_since: None,
+                    failure: None,
                     began: None,
                 };
                 self.known.insert(probe.clone(), known);
                 self.due.insert((now, probe));
             }
+        }
+    }
+
+    /// Takes over the previous director's result for a server that was not checked here yet.
+    pub fn inherit(&mut self, probe: &Probe, was_up: bool) {
+        if let Some(known) = self.known.get_mut(probe)
+            && matches!(known.health, Health::Unknown | Health::Presumed)
+        {
+            known.health = if was_up { Health::Presumed } else { Health::Down };
         }
     }
 
@@ -124,11 +140,6 @@ impl Monitor {
     /// Returns the weight that the check of a server has asked for.
     pub fn weight(&self, probe: &Probe) -> Option<u32> {
         self.known.get(probe).and_then(|known| known.weight)
-    }
-
-    /// Tells whether each server was asked at least once.
-    pub fn is_complete(&self) -> bool {
-        self.known.values().all(|known| known.health != Health::Unknown)
     }
 
     /// Returns when the next check is due.
@@ -160,9 +171,13 @@ impl Monitor {
                     Err(why) => known.failed(why, now, began, &timing),
                 };
                 self.due.insert((next.max(now), probe.clone()));
-                out.extend(
-                    change.map(|(is_up, why)| Effect::Changed(Change { probe, is_up, why })),
-                );
+                let returns_in_ms = known.answers_since.map(|since| {
+                    let checks = timing.return_ms.div_ceil(timing.interval_ms);
+                    checks.saturating_mul(timing.interval_ms).saturating_sub(now.since(since))
+                });
+                if let Some((is_up, why)) = change {
+                    out.push(Effect::Changed(Change { probe, is_up, why, returns_in_ms }));
+                }
             }
         }
     }
@@ -176,19 +191,20 @@ impl Known {
         began: Monotonic,
         timing: &Timing,
     ) -> Option<(bool, String)> {
-        self.failures = 0;
+        (self.failures, self.failure) = (0, None);
         let is_other = weight.is_some() && weight != self.weight;
         self.weight = weight.or(self.weight);
         match self.health {
             Health::Up => is_other.then(|| (true, "it wants another weight".to_owned())),
-            Health::Unknown => {
+            Health::Unknown | Health::Presumed => {
                 self.health = Health::Up;
                 Some((true, "it answers".to_owned()))
             }
             Health::Down => {
+                let is_first = self.answers_since.is_none();
                 let since = *self.answers_since.get_or_insert(began);
                 if now.since(since) < timing.return_ms {
-                    return None;
+                    return is_first.then(|| (false, "it answers".to_owned()));
                 }
                 (self.health, self.answers_since) = (Health::Up, None);
                 Some((true, "it answers again".to_owned()))
@@ -207,13 +223,13 @@ impl Known {
         self.answers_since = None;
         let regular = began + timing.interval_ms;
         match self.health {
-            Health::Down => (None, regular),
+            Health::Down if self.failure.as_ref() == Some(&why) => (None, regular),
             Health::Up if self.failures < timing.retries => {
                 self.failures += 1;
                 (None, now + timing.delay_ms)
             }
-            Health::Up | Health::Unknown => {
-                (self.health, self.failures) = (Health::Down, 0);
+            Health::Up | Health::Unknown | Health::Presumed | Health::Down => {
+                (self.health, self.failures, self.failure) = (Health::Down, 0, Some(why.clone()));
                 (Some((false, why)), regular)
             }
         }
@@ -281,7 +297,26 @@ mod tests {
     fn a_server_that_is_down_at_first_is_down_at_once_and_returns_slowly() {
         let (asked, changes) = told(&[false, true, false, true, true, true]);
         assert_eq!(asked, [0, 1000, 2000, 3000, 4000, 5000]);
-        assert_eq!(changes, [(0, false), (5000, true)]);
+        // The reason changes whenever it begins or ceases to answer.
+        let reasons = [(1000, false), (2000, false), (3000, false)];
+        assert_eq!(changes, [&[(0, false)], &reasons[..], &[(5000, true)]].concat());
+    }
+
+    #[test]
+    fn an_inherited_state_lasts_until_the_first_check_ends() {
+        let mut monitor = Monitor::new(TIMING);
+        let mut out = Vec::new();
+        monitor.watch(Monotonic(0), TIMING, BTreeSet::from([probe(1), probe(2)]));
+        monitor.handle(Monotonic(0), Event::Tick, &mut out);
+        monitor.inherit(&probe(1), true);
+        monitor.inherit(&probe(2), false);
+        assert_eq!(monitor.health(&probe(1)), Health::Presumed);
+        // No retries: the server may have been lost together with the previous director.
+        monitor.handle(Monotonic(1), Event::Checked(probe(1), Err("gone".into())), &mut out);
+        assert_eq!(monitor.health(&probe(1)), Health::Down);
+        monitor.handle(Monotonic(1), Event::Checked(probe(2), Ok(None)), &mut out);
+        let Some(Effect::Changed(change)) = out.last() else { panic!("{out:?}") };
+        assert_eq!((change.is_up, change.returns_in_ms), (false, Some(1999)));
     }
 
     #[test]
@@ -289,14 +324,12 @@ mod tests {
         let mut monitor = Monitor::new(TIMING);
         let mut out = Vec::new();
         monitor.watch(Monotonic(0), TIMING, BTreeSet::from([probe(1), probe(2)]));
-        assert!(!monitor.is_complete());
         monitor.handle(Monotonic(0), Event::Tick, &mut out);
         monitor.handle(Monotonic(5), Event::Checked(probe(1), Ok(None)), &mut out);
         let unchecked = Probe { check: Check::Unchecked, ..probe(4) };
         monitor.watch(Monotonic(6), TIMING, BTreeSet::from([probe(1), unchecked.clone()]));
         assert_eq!(monitor.health(&probe(1)), Health::Up);
         assert_eq!(monitor.health(&unchecked), Health::Up);
-        assert!(monitor.is_complete());
         out.clear();
         monitor.handle(Monotonic(7), Event::Checked(probe(2), Ok(None)), &mut out);
         assert_eq!(out, []);

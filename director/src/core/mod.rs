@@ -4,7 +4,10 @@
 
 mod balancer;
 mod check;
+mod dns;
 mod health;
+mod page;
+mod program;
 mod rates;
 mod services;
 mod settings;
@@ -13,8 +16,11 @@ mod table;
 mod words;
 
 pub use balancer::Balancer;
-pub use check::{Answer, Check, Probe, Status};
+pub use check::{Answer, Check, Probe};
+pub use dns::DnsQuery;
 pub use health::{Change, Effect, Event, Health, Monitor, Timing};
+pub use page::{Page, Status};
+pub use program::Program;
 pub use rates::Rates;
 pub use services::{Options, Service, ServiceKey, Services, Step, Target, protocol_number, steps};
 pub use settings::{

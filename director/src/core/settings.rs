@@ -6,7 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use super::health::Timing;
 use super::words::{host, milliseconds, socket, split};
-use super::{Check, Probe, Status};
+use super::{Check, Probe, Program, Status, page};
 
 /// The parameters of a director, which are the options of `pcs director create`, too.
 pub const NAMES: [&str; 26] = [
@@ -185,8 +185,8 @@ pub struct Settings {
     pub one_packet: bool,
     pub sorry: Option<SocketAddr>,
     pub quorum: u32,
-    pub quorum_up: Option<String>,
-    pub quorum_down: Option<String>,
+    pub quorum_up: Option<Program>,
+    pub quorum_down: Option<Program>,
     pub inhibit: bool,
     pub check: Option<Check>,
     pub expect: Option<String>,
@@ -268,25 +268,15 @@ impl Settings {
             one_packet: from.is_true("ops")?,
             sorry: from.with("sorry", socket)?,
             quorum: from.with("quorum", number)?.unwrap_or(1),
-            quorum_up: from.text("quorum_up").map(str::to_owned),
-            quorum_down: from.text("quorum_down").map(str::to_owned),
+            quorum_up: from.with("quorum_up", Program::parse)?,
+            quorum_down: from.with("quorum_down", Program::parse)?,
             inhibit: from.is_true("inhibit")?,
             check: from.with("check", Check::parse)?,
-            expect: from.with("expect", |text| match regex::bytes::Regex::new(text) {
-                Ok(_) => Ok(text.to_owned()),
-                Err(_) => Err(format!("`{text}` is no regular expression")),
-            })?,
+            expect: from.with("expect", page::pattern)?,
             status: from.with("status", Status::parse)?,
-            digest: from.with("digest", |text| {
-                let is_sum = text.len() == 32 && text.bytes().all(|b| b.is_ascii_hexdigit());
-                let wrong = || format!("`{text}` is no MD5 sum: 32 digits from 0 to f");
-                is_sum.then(|| text.to_ascii_lowercase()).ok_or_else(wrong)
-            })?,
+            digest: from.with("digest", page::digest)?,
             is_dynamic: from.is_true("dynamic")?,
-            virtual_host: from.with("virtualhost", |text| {
-                let is_clean = text.bytes().all(|b| b.is_ascii_graphic());
-                is_clean.then(|| text.to_owned()).ok_or_else(|| format!("`{text}` is no host name"))
-            })?,
+            virtual_host: from.with("virtualhost", page::site)?,
             timing: Timing {
                 interval_ms: from.time("interval", 2000)?.max(10),
                 timeout_ms: from.time("timeout", 2000)?.max(1),
@@ -346,7 +336,7 @@ impl Settings {
             .iter()
             .flat_map(|address| self.servers.iter().map(move |server| self.probe(address, server)));
         let checks: Vec<Check> = probes.map(|probe| probe.check).collect();
-        if self.digest.is_some() && !checks.iter().any(|c| matches!(c, Check::Http { .. })) {
+        if self.digest.is_some() && !checks.iter().any(|c| matches!(c, Check::Http(_))) {
             return Err("digest: it needs check=http:/path or https:/path".to_owned());
         }
         if self.is_dynamic && !checks.iter().any(|c| matches!(c, Check::Command(_))) {
@@ -384,14 +374,14 @@ impl Settings {
         });
         let check = server.check.clone().or_else(|| self.check.clone());
         let check = check.unwrap_or_else(|| Check::usual(self.protocol, port));
-        let is_http = matches!(check, Check::Http { .. });
+        let is_http = matches!(check, Check::Http(_));
         let has_answer = is_http || matches!(check, Check::Smtp | Check::Command(_));
         Probe {
             ip: server.ip,
             port: server.check_port.or(port),
             host: self.virtual_host.clone().filter(|_| is_http),
             expect: self.expect.clone().filter(|_| has_answer),
-            status: self.status.filter(|_| is_http).unwrap_or(Status::Good),
+            status: self.status.clone().filter(|_| is_http).unwrap_or(Status::Good),
             digest: self.digest.clone().filter(|_| is_http),
             is_dynamic: self.is_dynamic && matches!(check, Check::Command(_)),
             check,

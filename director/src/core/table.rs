@@ -36,21 +36,31 @@ impl Settings {
     fn pool(&self, address: &VirtualAddress, monitor: &Monitor) -> Pool {
         let mut servers = BTreeMap::new();
         let mut live: u64 = 0;
+        let mut presumed = Vec::new();
+        let mut has_confirmed = false;
         for server in self.servers.iter().filter(|server| is_for(address, server)) {
             let probe = self.probe(address, server);
-            let is_up = monitor.health(&probe) == Health::Up;
+            let health = monitor.health(&probe);
+            let is_up = matches!(health, Health::Up | Health::Presumed);
             let weight = match monitor.weight(&probe) {
                 _ if server.is_drained || !is_up => 0,
                 wanted => wanted.unwrap_or(server.weight),
             };
             live += u64::from(weight);
+            has_confirmed |= health == Health::Up && weight > 0;
             if is_up || self.inhibit {
                 let port = match address {
-                    VirtualAddress::Socket(_) => probe.port,
+                    VirtualAddress::Socket(address) => server.port.or(Some(address.port())),
                     VirtualAddress::Mark(_) => None,
                 };
-                servers.insert(Place { ip: server.ip, port }, weight);
+                let place = Place { ip: server.ip, port };
+                servers.insert(place, weight);
+                presumed.extend((health == Health::Presumed).then_some(place));
             }
+        }
+        // A server may have been lost together with the previous director, so new clients go to one that has answered.
+        if has_confirmed {
+            servers.extend(presumed.into_iter().map(|place| (place, 0)));
         }
         let has_quorum = live >= u64::from(self.quorum.max(1));
         if let Some(sorry) = self.sorry.filter(|_| !has_quorum) {
@@ -105,6 +115,27 @@ mod tests {
     fn a_server_that_is_down_is_removed_or_keeps_its_clients_only() {
         assert_eq!(weights(&[], &[2]), [(1, 1), (3, 1)]);
         assert_eq!(weights(&[("inhibit", "yes")], &[2]), [(1, 1), (2, 0), (3, 1)]);
+    }
+
+    #[test]
+    fn inherited_servers_get_clients_until_one_has_answered() {
+        let servers = "10.0.0.1,checkport=81 10.0.0.2 10.0.0.3";
+        let pairs = [("virtual", "10.0.0.100:80"), ("server", servers)];
+        let settings = Settings::parse(&pairs.map(|(n, v)| (n.into(), v.into())).into()).unwrap();
+        let address = &settings.virtuals[0];
+        let probes: Vec<Probe> =
+            settings.servers.iter().map(|s| settings.probe(address, s)).collect();
+        let mut monitor = Monitor::new(settings.timing);
+        monitor.watch(Monotonic(0), settings.timing, probes.iter().cloned().collect());
+        monitor.handle(Monotonic(0), Event::Tick, &mut Vec::new());
+        for (probe, was_up) in probes.iter().zip([true, true, false]) {
+            monitor.inherit(probe, was_up);
+        }
+        // Clients never go to `checkport`.
+        let at = |last: u8| Place { ip: [10, 0, 0, last].into(), port: Some(80) };
+        assert_eq!(settings.table(&monitor)[address].servers, [(at(1), 1), (at(2), 1)].into());
+        monitor.handle(Monotonic(1), Event::Checked(probes[0].clone(), Ok(None)), &mut Vec::new());
+        assert_eq!(settings.table(&monitor)[address].servers, [(at(1), 1), (at(2), 0)].into());
     }
 
     #[test]

@@ -31,6 +31,26 @@ pub fn escape(word: &str) -> String {
     text
 }
 
+/// Splits a text at blanks outside of single or double quotes. A backslash is an ordinary character.
+pub(super) fn quoted_words(text: &str) -> Result<Vec<String>, String> {
+    let mut words = Vec::new();
+    let mut word: Option<String> = None;
+    let mut quote = None;
+    for letter in text.chars() {
+        match quote {
+            Some(end) if letter == end => quote = None,
+            None if letter.is_whitespace() => words.extend(word.take()),
+            None if matches!(letter, '\'' | '"') => {
+                quote = Some(letter);
+                word.get_or_insert_default();
+            }
+            _ => word.get_or_insert_default().push(letter),
+        }
+    }
+    words.extend(word);
+    quote.map_or(Ok(words), |quote| Err(format!("the closing {quote} is missing")))
+}
+
 /// Reads a time in milliseconds: `500ms`, `2s`, `1.5`, `3min`. A bare number means seconds.
 pub(super) fn milliseconds(text: &str) -> Result<u64, String> {
     let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());

@@ -2,6 +2,8 @@
 
 mod connections;
 mod direct;
+mod firewall;
+mod listing;
 mod networks;
 mod rules;
 
@@ -13,12 +15,15 @@ use tokio::process::Command;
 
 use crate::core::{Forward, Settings, Table};
 pub(crate) use connections::{count, end};
+pub(crate) use firewall::blocking_chain;
 use networks::Networks;
 pub(crate) use rules::safe;
 use rules::{FAMILIES, Family, Rules};
 
 /// Tables for packets that are taken before the kernel looks whom they are for.
 const DIRECT: &str = "netdev";
+
+const NOT_INSTALLED: &str = "`nft` is not installed on this node; install the package nftables";
 
 /// The tables of one director in the kernel.
 #[derive(Debug)]
@@ -52,11 +57,11 @@ impl Nftables {
         Ok(())
     }
 
-    /// Tells whether the kernel still has what was made: `nft flush ruleset` removes everybody's rules.
+    /// Tells whether the kernel still has all rules: other programs can flush a chain, a table or the whole ruleset.
     pub(crate) async fn is_there(&self) -> bool {
-        for family in self.made.keys() {
-            let chain = if *family == DIRECT { "ingress" } else { "prerouting" };
-            if !succeeds(&["list", "chain", family, &self.name, chain]).await {
+        for (family, rules) in &self.made {
+            let listed = list(&["table", family, &self.name]).await.unwrap_or_default();
+            if !rules.are_in(&listing::chains(&listed)) {
                 return false;
             }
         }
@@ -89,19 +94,24 @@ fn wanted(settings: &Settings, table: &Table) -> Result<BTreeMap<&'static str, R
     Ok(FAMILIES.into_iter().filter_map(rules).collect())
 }
 
-async fn succeeds(words: &[&str]) -> bool {
+/// Returns the output of `nft list`, without the elements of sets.
+async fn list(words: &[&str]) -> Option<String> {
     let mut command = Command::new("nft");
-    command.args(words).env("PATH", path()).kill_on_drop(true);
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    command.status().await.is_ok_and(|status| status.success())
+    command.args(["--terse", "list"]).args(words).env("PATH", path()).kill_on_drop(true);
+    let output = command.stdin(Stdio::null()).output().await.ok()?;
+    output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+/// Checks that this host has `nft`.
+pub(crate) fn check_installed() -> Result<(), String> {
+    let is_there = std::env::split_paths(&path()).any(|directory| directory.join("nft").is_file());
+    if is_there { Ok(()) } else { Err(NOT_INSTALLED.to_owned()) }
 }
 
 /// Gives a script to `nft`, which carries it out whole or not at all.
 async fn run(script: &str) -> Result<(), String> {
     let failed = |error: std::io::Error| match error.kind() {
-        std::io::ErrorKind::NotFound => {
-            "`nft` is not installed on this node; install the package nftables".to_owned()
-        }
+        std::io::ErrorKind::NotFound => NOT_INSTALLED.to_owned(),
         _ => format!("cannot run nft: {error}"),
     };
     let mut child = Command::new("nft")

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 
+use super::listing::Chain;
 use crate::core::{Forward, Place, Pool, Scheduler, Settings, Table, VirtualAddress, turns};
 
 /// Both directors choose the same server for a client.
@@ -72,6 +73,13 @@ impl Rules {
             }
         }
         (!rules.chains.is_empty()).then_some(rules)
+    }
+
+    /// Tells whether a listed table has all chains, each with the right number of rules.
+    pub(super) fn are_in(&self, listed: &[Chain<'_>]) -> bool {
+        let counts: BTreeMap<&str, usize> =
+            listed.iter().map(|chain| (chain.name, chain.rules.len())).collect();
+        self.chains.iter().all(|(name, (_, rules))| counts.get(name.as_str()) == Some(&rules.len()))
     }
 
     /// Adds a rule to a chain, which is made where `hook` says.

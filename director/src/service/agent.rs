@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::{BufRead as _, BufReader};
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
 
 use super::control::{Asked, Question, ask, kill, socket};
-use crate::core::Settings;
-use crate::kernel;
+use crate::core::{Balancer, Settings};
+use crate::{kernel, nftables};
 
 /// Why a director does not do what was asked.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,7 +45,9 @@ pub fn validate(parameters: &BTreeMap<String, String>) -> Result<Settings, Refus
 /// One is wrong, or wants something that this host cannot do.
 pub fn validate_here(parameters: &BTreeMap<String, String>) -> Result<Settings, Refusal> {
     let settings = validate(parameters)?;
-    kernel::balancer(&settings).map_err(Refusal::Parameters)?;
+    if kernel::balancer(&settings).map_err(Refusal::Parameters)? == Balancer::Nftables {
+        nftables::check_installed().map_err(Refusal::Parameters)?;
+    }
     Ok(settings)
 }
 
@@ -56,8 +58,8 @@ fn settings_here(parameters: &BTreeMap<String, String>) -> Result<Settings, Refu
     Ok(settings)
 }
 
-/// Starts a director; `command` is how this program is called to do its work. It returns when each server was asked
-/// and connections are handed out.
+/// Starts a director; `command` is how this program is called to do its work. It returns when the kernel has
+/// the table, and waits for no check.
 ///
 /// # Errors
 /// It cannot work; nothing is left of it.
@@ -75,13 +77,18 @@ pub fn start(
     let text = serde_json::to_string(parameters).unwrap_or_default();
     let mut child = Command::new("/proc/self/exe")
         .args(command)
-        .args([id, &text])
-        .stdin(Stdio::null())
+        .arg(id)
+        .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
         .process_group(0)
         .spawn()
         .map_err(|error| Refusal::Failure(format!("the checks cannot be started: {error}")))?;
+    // On the command line, the parameters would be found by a check that looks for a process.
+    if let Some(mut input) = child.stdin.take() {
+        // A process that has ended already tells why.
+        let _unread = input.write_all(text.as_bytes());
+    }
     let mut said = String::new();
     if let Some(output) = child.stdout.take() {
         // one that says nothing has failed

@@ -3,11 +3,13 @@
 mod agent;
 mod attributes;
 mod control;
+mod handover;
 mod run;
 mod state;
 
 pub use agent::{Refusal, change, check, settings, start, stop, validate, validate_here};
 pub(crate) use control::file;
 pub use control::{Asked, status};
+pub use handover::published_states;
 pub use run::main;
-pub use state::{ATTRIBUTE, Server, State};
+pub use state::{ATTRIBUTE, FIREWALL_REMEDY, Server, State, firewall_attribute};

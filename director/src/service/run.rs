@@ -15,7 +15,8 @@ use tokio::time::MissedTickBehavior;
 
 use super::attributes::Attributes;
 use super::control::{Answer, Question, socket};
-use super::{Server, State};
+use super::handover::Handover;
+use super::{FIREWALL_REMEDY, Server, State, firewall_attribute};
 use crate::asking::{self, Asker};
 use crate::core::{
     Answer as Checked, Change, Check, Effect, Event, Health, Monitor, Place, Pool, Probe, Rates,
@@ -26,20 +27,23 @@ use crate::kernel::Kernel;
 /// How often connections are counted where their number decides.
 const COUNTING: Duration = Duration::from_secs(1);
 
-/// Each check under way needs a file: one for every server that there may be, and some more. A process has 1,024 by
+/// Each check under way needs up to two files: those of every server that there may be, and some more. A process has 1,024 by
 /// default.
-const FILES: u64 = 8192;
+const FILES: u64 = 16_384;
 
 /// So many servers are asked by one task whether they take connections.
 const TOGETHER: usize = 256;
 
-/// Servers that answer do not wait longer than this for those that do not, when a director starts.
-const GRACE: Duration = Duration::from_millis(100);
+/// The reason for which a server is down until its first check ends.
+const INHERITED: &str = "it was down under the previous director";
+
+/// Begins the reason of a server that waits for the end of `return=`.
+const RETURNING: &str = "it answers, and gets clients at";
 
 /// How long to wait before the kernel is asked again for what it has refused.
 const AGAIN: Duration = Duration::from_secs(2);
 
-/// Runs a director: `ID PARAMETERS`, these as JSON. Says `ready`, or what is wrong, on its output.
+/// Runs a director. The argument is its id, and the input has its parameters as JSON. Says `ready`, or what is wrong, on its output.
 #[allow(clippy::print_stdout, reason = "who started this process reads it")]
 pub fn main(arguments: &[OsString]) -> ExitCode {
     exec::daemon::begin(c"director");
@@ -53,12 +57,12 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
     let _log = exec::log::start(&setup);
     let words: Vec<String> = arguments.iter().map(|w| w.to_string_lossy().into_owned()).collect();
     let ended = match words.as_slice() {
-        [id, parameters] => tokio::runtime::Builder::new_current_thread()
+        [id] => tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
             .map_err(|error| error.to_string())
-            .and_then(|runtime| runtime.block_on(serve(id, parameters))),
-        _ => Err("the resource agent calls this with an id and parameters".to_owned()),
+            .and_then(|runtime| runtime.block_on(serve(id))),
+        _ => Err("the resource agent calls this with an id".to_owned()),
     };
     match ended {
         Ok(()) => ExitCode::SUCCESS,
@@ -70,8 +74,10 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
     }
 }
 
-async fn serve(id: &str, parameters: &str) -> Result<(), String> {
-    let parameters = serde_json::from_str(parameters).map_err(|error| error.to_string())?;
+async fn serve(id: &str) -> Result<(), String> {
+    let parameters =
+        std::io::read_to_string(std::io::stdin()).map_err(|error| error.to_string())?;
+    let parameters = serde_json::from_str(&parameters).map_err(|error| error.to_string())?;
     let settings = Settings::parse(&parameters)?;
     let kernel = Kernel::new(id, &settings)?;
     let path = socket(id);
@@ -81,22 +87,19 @@ async fn serve(id: &str, parameters: &str) -> Result<(), String> {
     }
     let listener = UnixListener::bind(&path).map_err(failed)?;
     let (answers, mut answered) = mpsc::unbounded_channel();
-    let mut director = Director::new(id, settings, kernel, answers);
-    let mut is_ready = false;
+    let (handover, inherited) = Handover::begin(id, &settings).await;
+    let mut director = Director::new(id, settings, kernel, answers, handover);
+    director.inherit(&inherited);
+    director.apply().await?;
+    // nobody reads this output any more after the first line
+    let _unread = writeln!(std::io::stdout(), "ready");
     let mut counting = tokio::time::interval(COUNTING);
     counting.set_missed_tick_behavior(MissedTickBehavior::Skip);
     loop {
         director.tick();
-        if is_ready || director.can_begin() {
-            let applied = director.apply().await;
-            if !is_ready {
-                applied?;
-                is_ready = true;
-                // nobody reads this output any more after the first line
-                let _unread = writeln!(std::io::stdout(), "ready");
-            }
-        }
-        let wait = if is_ready { director.wait() } else { director.wait().min(GRACE) };
+        // An error is kept in `trouble`.
+        let _tried = director.apply().await;
+        let wait = director.wait();
         tokio::select! {
             answer = answered.recv() => {
                 let mut next = answer;
@@ -140,6 +143,9 @@ struct Director {
     servers: BTreeMap<String, Server>,
     connections: BTreeMap<Place, u64>,
     attributes: Attributes,
+    handover: Handover,
+    /// The chain that drops the clients' connections.
+    firewall: Option<String>,
     /// Whether something has changed since the kernel was told.
     is_changed: bool,
 }
@@ -150,6 +156,7 @@ impl Director {
         settings: Settings,
         kernel: Kernel,
         answers: mpsc::UnboundedSender<Answered>,
+        handover: Handover,
     ) -> Self {
         let mut director = Self {
             id: id.to_owned(),
@@ -164,6 +171,8 @@ impl Director {
             servers: BTreeMap::new(),
             connections: BTreeMap::new(),
             attributes: Attributes::new(),
+            handover,
+            firewall: None,
             is_changed: true,
         };
         director.watch();
@@ -217,11 +226,56 @@ impl Director {
         }
     }
 
-    /// Tells whether enough is known of the servers to hand out connections.
-    fn can_begin(&self) -> bool {
-        let is_late = self.began.elapsed() >= GRACE;
-        let is_up = |server: &Server| server.state == State::Up;
-        self.monitor.is_complete() || (is_late && self.servers.values().any(is_up))
+    /// Takes over the states that the previous director has left, one for each server of the settings.
+    fn inherit(&mut self, states: &[State]) {
+        let mut down = Vec::new();
+        for (server, state) in self.settings.servers.iter().zip(states) {
+            for probe in self.probes(server).collect::<BTreeSet<Probe>>() {
+                match state {
+                    State::Up => self.monitor.inherit(&probe, true),
+                    State::Down if probe.check != Check::Unchecked => {
+                        self.monitor.inherit(&probe, false);
+                        down.push(probe);
+                    }
+                    State::Down | State::Unknown => {}
+                }
+            }
+        }
+        for probe in down {
+            let why = INHERITED.to_owned();
+            self.changed(&Change { probe, is_up: false, why, returns_in_ms: None });
+        }
+    }
+
+    /// Tells the next director how the servers are.
+    fn publish(&self) {
+        let states = self.settings.servers.iter().map(|server| {
+            let healths: Vec<Health> =
+                self.probes(server).map(|p| self.monitor.health(&p)).collect();
+            match (healths.contains(&Health::Down), healths.contains(&Health::Unknown)) {
+                (true, _) => State::Down,
+                (false, true) => State::Unknown,
+                (false, false) => State::Up,
+            }
+        });
+        self.handover.publish(&self.settings, states.collect());
+    }
+
+    /// Reports a firewall that drops the clients' connections, in the log and as a node attribute.
+    async fn check_firewall(&mut self) {
+        let found = self.kernel.blocking_chain(&self.settings).await;
+        if found == self.firewall {
+            return;
+        }
+        let attribute = firewall_attribute(&self.id);
+        match &found {
+            Some(chain) => {
+                tracing::warn!("director {}: the firewall's {chain}; {FIREWALL_REMEDY}", self.id);
+                self.attributes.set(attribute, chain.clone());
+            }
+            None => self.attributes.remove(attribute),
+        }
+        self.firewall = found;
     }
 
     fn tick(&mut self) {
@@ -269,6 +323,11 @@ impl Director {
     /// Keeps, logs and tells how the servers behind a check are now.
     fn changed(&mut self, change: &Change) {
         self.is_changed = true;
+        let why = match change.returns_in_ms {
+            Some(ms) => format!("{RETURNING} {}", time_as_text(Duration::from_millis(ms))),
+            None => change.why.clone(),
+        };
+        let mut still_down = Vec::new();
         let of_host = self.settings.servers.iter().filter(|server| server.ip == change.probe.ip);
         let affected =
             of_host.filter(|server| self.probes(server).any(|probe| probe == change.probe));
@@ -278,7 +337,7 @@ impl Director {
             let healths: BTreeSet<Health> = healths.collect();
             let state = if healths.contains(&Health::Down) {
                 State::Down
-            } else if healths.contains(&Health::Unknown) {
+            } else if healths.contains(&Health::Unknown) || healths.contains(&Health::Presumed) {
                 continue;
             } else {
                 State::Up
@@ -287,11 +346,21 @@ impl Director {
             let former = self.servers.get(&name).map(|server| server.state);
             if former != Some(state) {
                 let since = now_as_text();
-                let why = change.why.clone();
+                let why = why.clone();
                 news.push((
                     former,
                     Server { name, state, since, why, connections: None, rates: None },
                 ));
+            } else if state == State::Down && !change.is_up {
+                still_down.push(name);
+            }
+        }
+        for name in still_down {
+            let Some(server) = self.servers.get_mut(&name) else { continue };
+            let former = std::mem::replace(&mut server.why, why.clone());
+            // Each new value is an alert, and the text of a failure can differ with each check.
+            if former == INHERITED || former.starts_with(RETURNING) != why.starts_with(RETURNING) {
+                self.attributes.set(Server::attribute(&self.id, &name), server.value());
             }
         }
         for (former, server) in news {
@@ -348,6 +417,7 @@ impl Director {
         if !is_due {
             return Ok(());
         }
+        self.publish();
         let table = self.settings.table(&self.monitor);
         let shares = if self.counts() {
             table.iter().map(|(address, pool)| (*address, self.balanced(pool))).collect()
@@ -385,15 +455,16 @@ impl Director {
             if had_quorum == Some(pool.has_quorum) || (had_quorum.is_none() && !pool.has_quorum) {
                 continue;
             }
-            let (word, line) = if pool.has_quorum {
+            let (word, program) = if pool.has_quorum {
                 ("enough", &self.settings.quorum_up)
             } else {
                 ("too few", &self.settings.quorum_down)
             };
             tracing::info!("director {}: {address} has {word} servers", self.id);
-            if let Some(line) = line.clone() {
+            if let Some(program) = program.clone() {
                 tokio::spawn(async move {
-                    match asking::run(&line).await {
+                    let line = program.name();
+                    match asking::run(&program).await {
                         Ok(output) if output.status.success() => {}
                         Ok(output) => tracing::warn!("`{line}` ended with {}", output.status),
                         Err(why) => tracing::warn!("{why}"),
@@ -446,12 +517,13 @@ impl Director {
                     // what is wrong is in `trouble`
                     let _tried = self.apply().await;
                 }
+                self.check_firewall().await;
                 answer.trouble = self.trouble.as_ref().map(|(_, why)| why.clone());
             }
             Question::Change(parameters) => match Settings::parse(&parameters) {
                 Ok(settings) => match self.kernel.change(&settings) {
                     Ok(()) => {
-                        self.asker = Asker::new(&settings);
+                        self.asker.change(&settings);
                         self.settings = settings;
                         self.watch();
                         self.announce_new();
@@ -460,7 +532,9 @@ impl Director {
                 },
                 Err(why) => answer.trouble = Some(why),
             },
-            Question::Stop => self.attributes.end().await,
+            Question::Stop => {
+                tokio::join!(self.attributes.end(), self.handover.end());
+            }
         }
         answer
     }
@@ -488,5 +562,10 @@ impl Director {
 }
 
 fn now_as_text() -> String {
-    jiff::Timestamp::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
+    time_as_text(Duration::ZERO)
+}
+
+fn time_as_text(from_now: Duration) -> String {
+    let time = jiff::Timestamp::now().checked_add(from_now).unwrap_or(jiff::Timestamp::MAX);
+    time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }

@@ -7,6 +7,15 @@ use crate::core::Rates;
 /// Node attributes with the states of servers begin like this, then come the director's id and the server's name.
 pub const ATTRIBUTE: &str = "director-";
 
+/// The advice for a firewall that drops the clients' connections.
+pub const FIREWALL_REMEDY: &str = "on each director, add the rule 'ct status dnat accept' to that chain, or with ufw: \
+                                   ufw route allow to SERVER";
+
+/// Returns the name of the node attribute that describes a firewall which drops a director's connections.
+pub fn firewall_attribute(director: &str) -> String {
+    format!("{ATTRIBUTE}{director}-firewall")
+}
+
 /// How a server is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

@@ -12,7 +12,7 @@ use super::table::Table;
 use crate::cluster::{Cluster, PASSWORD};
 use crate::face::pause;
 use crate::hosts::{Host, LabError, io_error, ip, run as run_program};
-use crate::web_client::WebClient;
+use crate::web_client::{WebClient, ask};
 use crate::web_server::WebServer;
 
 /// How many servers are checked unless told.
@@ -55,6 +55,7 @@ pub(crate) fn run(
         }
     }
     lost_servers(cluster, options, table, has_keepalived)?;
+    let _servers = [start_server(0)?, start_server(1)?];
     for run in 0..options.runs {
         lost_directors(cluster, options, table, has_keepalived, run)?;
     }
@@ -108,6 +109,11 @@ fn deliver_elsewhere(host: &Host) -> Result<(), LabError> {
     Ok(())
 }
 
+fn start_server(server: usize) -> Result<WebServer, LabError> {
+    WebServer::start(SocketAddrV4::new(REAL[server], 80), &server.to_string())
+        .map_err(io_error("start a web server"))
+}
+
 /// Both directors check the same two servers; one of these ends, and comes back.
 fn lost_servers(
     cluster: &Cluster,
@@ -115,15 +121,11 @@ fn lost_servers(
     table: &mut Table,
     has_keepalived: bool,
 ) -> Result<(), LabError> {
-    let start = |server: usize| {
-        WebServer::start(SocketAddrV4::new(REAL[server], 80), &server.to_string())
-            .map_err(io_error("start a web server"))
-    };
     for address in REAL {
         ip(&format!("address add {address}/32 dev br0"))?;
     }
-    let _other = start(1)?;
-    let mut server = Some(start(0)?);
+    let _other = start_server(1)?;
+    let mut server = Some(start_server(0)?);
     let every = INTERVAL.as_millis();
     cluster.must(
         0,
@@ -152,7 +154,7 @@ fn lost_servers(
         pause((INTERVAL * 3).saturating_sub(died.elapsed()));
         let last = client.last_failure(died).ok_or_else(|| failed("no request has failed"))?;
         table.row("requests_fail_for_ms").add_ms(last - died);
-        server = Some(start(0)?);
+        server = Some(start_server(0)?);
     }
     Ok(())
 }
@@ -174,6 +176,8 @@ fn both_answer(client: &WebClient) -> Result<(), LabError> {
     Ok(())
 }
 
+/// Cuts the power of the active director twice: with both servers up, and with one that is silent like a host without
+/// power. keepalived only moves its address here, because it cannot balance without IPVS.
 fn lost_directors(
     cluster: &mut Cluster,
     options: &Options,
@@ -181,19 +185,33 @@ fn lost_directors(
     has_keepalived: bool,
     run: u8,
 ) -> Result<(), LabError> {
-    let online = |cluster: &Cluster| cluster.wait_online(0, 2, PATIENCE);
-    online(cluster)?;
-    until_idle(cluster, 0)?;
-    let home = cluster.home_of(0, "web")?.ok_or_else(|| failed("the director runs nowhere"))?;
     let after = Duration::from_millis(300) + phase(advertisements(options), run, options.runs);
-    let outage = lose_power(cluster, OURS, home, after)?;
-    table.row("address_outage_ms").add_ms(outage);
-    cluster.reboot(home)?;
-    if !has_keepalived {
-        return Ok(());
+    for (change, servers_up, suffix) in [("replace", 2, ""), ("delete", 1, "_one_server_off")] {
+        ip(&format!("address {change} {}/32 dev br0", REAL[1]))?;
+        cluster.wait_online(0, 2, PATIENCE)?;
+        until_idle(cluster, 0)?;
+        let home = cluster.home_of(0, "web")?.ok_or_else(|| failed("the director runs nowhere"))?;
+        let is_known = |said: &crate::Said| said.stdout.matches("  up").count() == servers_up;
+        cluster.wait(
+            home,
+            PATIENCE,
+            "the states of the servers",
+            is_known,
+            "pcs director status",
+        )?;
+        let outage = lose_power(cluster, OURS, home, after)?;
+        table.row(&format!("address_outage{suffix}_ms")).add_ms(outage);
+        // The first check of a silent server is still under way.
+        let failures = (0..10).filter(|_| ask(SocketAddrV4::new(OURS, 80).into()).is_err());
+        table
+            .row(&format!("failed_requests_of_10{suffix}"))
+            .add(failures.fold(0.0, |count, _| count + 1.0));
+        cluster.reboot(home)?;
     }
-    let outage = keepalived::outage(cluster, KEEPALIVED[0], after)?;
-    table.row("keepalived_address_outage_ms").add_ms(outage);
+    if has_keepalived {
+        let outage = keepalived::outage(cluster, KEEPALIVED[0], after)?;
+        table.row("keepalived_address_outage_ms").add_ms(outage);
+    }
     Ok(())
 }
 

@@ -71,6 +71,8 @@ impl ClusterFacts<'_> {
         all.extend(self.sbd());
         all.extend(self.hosts());
         all.extend(self.firewalls());
+        let blocked = crate::director::blocking_firewalls(self.document).into_iter();
+        all.extend(blocked.map(|text| finding(text, director::service::FIREWALL_REMEDY)));
         all.extend(self.links());
         all.extend(self.circles());
         let primitives = cib::resources::primitives(self.document);

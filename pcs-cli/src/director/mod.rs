@@ -15,6 +15,7 @@ use crate::json;
 use crate::resource::text::{quote, word};
 
 pub(crate) use conflicts::check_update;
+pub(crate) use status::blocking_firewalls;
 
 /// The commands of this area.
 const COMMANDS: [&str; 8] =

@@ -1,5 +1,7 @@
 //! `pcs director status`: the real servers of each director.
 
+use std::collections::BTreeSet;
+
 use cib::Element;
 use director::core::{Check, Rates, Settings};
 use director::service::{self, Asked, Server, State};
@@ -12,6 +14,9 @@ use crate::json;
 /// The columns with rates, which are left out where no server has any.
 const RATES: std::ops::Range<usize> = 4..6;
 
+/// Allows for differing clocks, and for checks that take longer than `timeout=`.
+const FIRST_CHECK_SLACK_MS: i128 = 10_000;
+
 /// A director as it is now.
 #[derive(Debug, Serialize)]
 struct Now {
@@ -23,6 +28,9 @@ struct Now {
     /// What is wrong with its parameters.
     #[serde(skip_serializing_if = "Option::is_none")]
     trouble: Option<String>,
+    /// Problems that keep clients from being served.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
 /// One of its servers.
@@ -69,7 +77,7 @@ fn now(context: &mut Context, director: &Director) -> Cli<Now> {
         Err(why) => {
             let virtuals = director.parameters.get("virtual").cloned().into_iter().collect();
             let (id, servers, trouble) = (id.clone(), Vec::new(), Some(why));
-            return Ok(Now { id, virtuals, node, servers, trouble });
+            return Ok(Now { id, virtuals, node, servers, trouble, warnings: Vec::new() });
         }
     };
     let is_here = node.is_some() && context.is_live() && node == context.local_node().ok();
@@ -79,8 +87,30 @@ fn now(context: &mut Context, director: &Director) -> Cli<Now> {
         (None, _) => Known::Nothing,
         (Some(_), Asked::Answered(servers)) => Known::Told(servers),
         (Some(node), Asked::Absent | Asked::Silent(_)) => {
-            Known::News { servers: attributes(&cib, node, id), since: started(&cib, node, id) }
+            let start = started(&cib, node, id);
+            // Only a director that has just started has servers without a result and without an attribute.
+            let is_new = start.is_some_and(|start| {
+                let age = jiff::Timestamp::now().duration_since(start).as_millis();
+                age < i128::from(settings.timing.timeout_ms) + FIRST_CHECK_SLACK_MS
+            });
+            let states = match is_new && context.is_live() {
+                true => service::published_states(id, &settings),
+                false => Vec::new(),
+            };
+            let servers = settings.servers.iter().zip(states);
+            let unchecked = servers.filter(|(_, state)| *state == State::Unknown);
+            Known::News {
+                servers: attributes(&cib, node, id),
+                unchecked: unchecked.map(|(server, _)| server.name()).collect(),
+                since: start.map(|time| time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()),
+            }
         }
+    };
+    let warnings = match &node {
+        Some(node) => Vec::from_iter(
+            firewall(&cib, node, id).map(|text| format!("{text}; {}", service::FIREWALL_REMEDY)),
+        ),
+        None => failed_starts(&cib, id),
     };
     Ok(Now {
         id: id.clone(),
@@ -88,6 +118,7 @@ fn now(context: &mut Context, director: &Director) -> Cli<Now> {
         servers: settings.servers.iter().map(|server| row(&settings, server, &known)).collect(),
         node,
         trouble: None,
+        warnings,
     })
 }
 
@@ -97,8 +128,8 @@ enum Known {
     Nothing,
     /// What it says itself.
     Told(Vec<Server>),
-    /// What has changed since it started: all others have answered since then.
-    News { servers: Vec<Server>, since: Option<String> },
+    /// What has changed since it started: all others have answered since then, or are `unchecked`.
+    News { servers: Vec<Server>, unchecked: BTreeSet<String>, since: Option<String> },
 }
 
 fn row(settings: &Settings, server: &director::core::Server, known: &Known) -> Row {
@@ -114,7 +145,10 @@ fn row(settings: &Settings, server: &director::core::Server, known: &Known) -> R
         Known::Told(servers) => {
             (find(servers), Some(State::Unknown), None, Some("its first check is under way"))
         }
-        Known::News { servers, since } => {
+        Known::News { servers, unchecked, .. } if unchecked.contains(&name) => {
+            (find(servers), Some(State::Unknown), None, Some("its first check is under way"))
+        }
+        Known::News { servers, since, .. } => {
             (find(servers), Some(State::Up), since.clone(), Some("it answers"))
         }
     };
@@ -142,12 +176,45 @@ fn of_node<'a>(cib: &'a Element, node: &str) -> impl Iterator<Item = &'a Element
     states.filter(move |state| state.get("uname") == Some(node))
 }
 
+fn transient_pairs<'a>(cib: &'a Element, node: &str) -> impl Iterator<Item = &'a Element> {
+    let transient = of_node(cib, node).flat_map(|s| s.children_named("transient_attributes"));
+    transient.flat_map(Element::descendants).filter(|e| e.name() == "nvpair")
+}
+
+fn firewall(cib: &Element, node: &str, id: &str) -> Option<String> {
+    let name = service::firewall_attribute(id);
+    let pair = transient_pairs(cib, node).find(|pair| pair.get("name") == Some(name.as_str()))?;
+    Some(format!("the firewall of {node} blocks director {id}: {}", pair.get("value")?))
+}
+
+/// Describes each firewall that drops the connections of a running director.
+pub(crate) fn blocking_firewalls(cib: &Element) -> Vec<String> {
+    let blocked = |director: Director| {
+        let node = status::facts::active_nodes(cib, &director.id).into_iter().next()?;
+        firewall(cib, &node, &director.id)
+    };
+    pcs::director::directors(cib).into_iter().filter_map(blocked).collect()
+}
+
+/// Returns the reasons for which a director did not start, one for each node.
+fn failed_starts(cib: &Element, id: &str) -> Vec<String> {
+    let states = cib.child("status").into_iter().flat_map(|s| s.children_named("node_state"));
+    let failure = |state: &Element| {
+        let history =
+            state.descendants().find(|e| e.name() == "lrm_resource" && e.id() == Some(id))?;
+        let starts =
+            history.children().filter(|operation| operation.get("operation") == Some("start"));
+        let reason =
+            starts.filter_map(|start| start.get("exit-reason")).find(|text| !text.is_empty())?;
+        Some(format!("it did not start on {}: {reason}", state.get("uname")?))
+    };
+    states.filter_map(failure).collect()
+}
+
 /// Reads what a director on another node has told the cluster: the servers that have changed since it started.
 fn attributes(cib: &Element, node: &str, id: &str) -> Vec<Server> {
     let prefix = Server::attribute(id, "");
-    let transient = of_node(cib, node).flat_map(|s| s.children_named("transient_attributes"));
-    let pairs = transient.flat_map(Element::descendants).filter(|e| e.name() == "nvpair");
-    pairs
+    transient_pairs(cib, node)
         .filter_map(|pair| {
             let name = pair.get("name")?.strip_prefix(&prefix)?;
             Server::from_value(name, pair.get("value")?)
@@ -156,13 +223,12 @@ fn attributes(cib: &Element, node: &str, id: &str) -> Vec<Server> {
 }
 
 /// Returns when a director was started on a node.
-fn started(cib: &Element, node: &str, id: &str) -> Option<String> {
+fn started(cib: &Element, node: &str, id: &str) -> Option<jiff::Timestamp> {
     let mut histories = of_node(cib, node).flat_map(Element::descendants);
     let history = histories.find(|e| e.name() == "lrm_resource" && e.id() == Some(id))?;
     let start = history.children().find(|operation| operation.get("operation") == Some("start"))?;
     let seconds = start.get("last-rc-change")?.parse().ok()?;
-    let time = jiff::Timestamp::from_second(seconds).ok()?;
-    Some(time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string())
+    jiff::Timestamp::from_second(seconds).ok()
 }
 
 fn text(director: &Now) -> Vec<String> {
@@ -172,6 +238,7 @@ fn text(director: &Now) -> Vec<String> {
         lines.push(format!("  its parameters are wrong: {why}"));
         return lines;
     }
+    lines.extend(director.warnings.iter().map(|text| format!("  Warning: {text}")));
     let dash = || "-".to_owned();
     let titles = ["server", "state", "weight", "connections", "new/s", "bytes/s", "since", "why"];
     let rows = director.servers.iter().map(|row| {

@@ -108,12 +108,13 @@ fn read_json(input: &[u8]) -> bool {
 }
 
 fn check_http(response: &[u8]) -> bool {
-    let check = |status, digest| {
-        let request = HttpRequest { path: "/", host: None, status, expect: None, digest };
-        complete(request.send(server(response), (ADDRESS, 80).into())).is_ok()
+    let check = |status: &Status, digest| {
+        let request =
+            HttpRequest { path: "/", host: None, status, expect: None, digest, follows: true };
+        complete(request.send(server(response), (ADDRESS, 80).into())) == Ok(None)
     };
-    assert!(!check(Status::Only(200), Some("no digest")));
-    check(Status::Good, None)
+    assert!(!check(&Status::Within(vec![(200, 200)]), Some("no digest")));
+    check(&Status::Good, None)
 }
 
 fn read_echo(packet: &[u8]) -> bool {

@@ -23,7 +23,7 @@ fn a_server_has_options_of_its_own() {
     let settings = parse(&[("server", words), ("drained", "10.0.0.12:81")]).unwrap();
     let [first, second] = settings.servers.as_slice() else { panic!("two servers") };
     assert_eq!((first.port, first.max), (Some(8080), Some(9)));
-    assert_eq!(first.check, Some(Check::Command("/bin/ask a,b".into())));
+    assert_eq!(first.check, Some(Check::Command(Program::shell("/bin/ask a,b").into())));
     assert_eq!((first.is_drained, second.is_drained), (false, true));
     assert_eq!(first.name(), "10.0.0.11:8080");
 }

@@ -1,0 +1,65 @@
+//! The check of a UDP service. A working service may ignore a datagram, and so does a host without power. An echo
+//! request and the errors of the network tell them apart.
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use nix::sys::socket::setsockopt;
+use nix::sys::socket::sockopt::{Ipv4RecvErr, Ipv6RecvErr};
+use tokio::time::{sleep, timeout};
+
+use super::{Plain, failed, late, simple};
+
+/// A running host refuses a datagram for a closed port within this time.
+const REFUSAL_TIMEOUT: Duration = Duration::from_millis(300);
+
+/// Linux reports an absent neighbour after three seconds.
+const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// Checks UDP services. Its clones share their knowledge of hosts.
+#[derive(Clone, Debug, Default)]
+pub(super) struct UdpCheck {
+    /// The hosts that have answered an echo request. Silence of one of them is a failure.
+    echoing: Arc<Mutex<BTreeSet<IpAddr>>>,
+}
+
+impl UdpCheck {
+    /// Sends an empty datagram and an echo request.
+    pub(super) async fn run(&self, address: SocketAddr, limit: Duration) -> Plain {
+        let socket = simple::socket(address).await?;
+        // Without this option a UDP socket is not told that its host is unreachable.
+        let set = match address {
+            SocketAddr::V4(_) => setsockopt(&socket, Ipv4RecvErr, &true),
+            SocketAddr::V6(_) => setsockopt(&socket, Ipv6RecvErr, &true),
+        };
+        set.map_err(|error| failed(&error.into()))?;
+        socket.send(&[]).await.map_err(|error| failed(&error))?;
+        let mut reply = [0; 1];
+        tokio::select! {
+            biased;
+            reply = socket.recv(&mut reply) => reply.map(drop).map_err(|error| failed(&error)),
+            result = self.without_reply(address.ip(), limit) => result,
+        }
+    }
+
+    /// Returns the result for a host that neither answers nor refuses the datagram.
+    async fn without_reply(&self, ip: IpAddr, limit: Duration) -> Plain {
+        if timeout(limit, simple::echo(ip)).await == Ok(Ok(())) {
+            self.echoing().insert(ip);
+            sleep(REFUSAL_TIMEOUT.min(limit / 2)).await;
+            return Ok(());
+        }
+        if self.echoing().contains(&ip) {
+            return Err(format!("{}, not even to a ping", late(limit)));
+        }
+        // The host may filter echo requests.
+        sleep(UNREACHABLE_TIMEOUT.saturating_sub(limit).max(REFUSAL_TIMEOUT)).await;
+        Ok(())
+    }
+
+    fn echoing(&self) -> MutexGuard<'_, BTreeSet<IpAddr>> {
+        self.echoing.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

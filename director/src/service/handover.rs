@@ -1,0 +1,158 @@
+//! Hands the states of the real servers to the next director.
+//!
+//! A director keeps them in one private node attribute. The other members remember the attributes of a lost node
+//! until it returns, so its successor can still read them.
+
+use std::process::Stdio;
+use std::time::Duration;
+
+use md5::{Digest as _, Md5};
+use tokio::process::Command;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+
+use super::State;
+use crate::core::Settings;
+
+/// Without an answer from the node daemon in this time, a director goes on without the record.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The record of a director that was stopped longer ago than this is outdated.
+const STOPPED_MAX_S: i64 = 300;
+
+/// The value of the attribute.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Record {
+    /// Each director counts one higher than its predecessor.
+    generation: u64,
+    /// The time of the stop in seconds since 1970, or 0.
+    stopped: i64,
+    /// A digest of the servers' names.
+    servers: String,
+    /// One state for each server, in the order of the settings.
+    states: Vec<State>,
+}
+
+const LETTERS: [(char, State); 3] = [('u', State::Up), ('d', State::Down), ('n', State::Unknown)];
+
+impl Record {
+    fn text(&self) -> String {
+        let letter =
+            |state: &State| LETTERS.iter().find(|(_, s)| s == state).map(|(letter, _)| *letter);
+        let states: String = self.states.iter().filter_map(letter).collect();
+        format!("{} {} {} {states}", self.generation, self.stopped, self.servers)
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let state = |letter| LETTERS.iter().find(|(l, _)| *l == letter).map(|(_, state)| *state);
+        let mut words = text.split(' ');
+        Some(Self {
+            generation: words.next()?.parse().ok()?,
+            stopped: words.next()?.parse().ok()?,
+            servers: words.next()?.to_owned(),
+            states: words.next()?.chars().map(state).collect::<Option<_>>()?,
+        })
+    }
+
+    /// Returns the newest record in the output of `attrd_updater --query --all`.
+    fn newest(output: &str) -> Option<Self> {
+        let values =
+            output.lines().filter_map(|line| line.split_once(" value=\"")?.1.strip_suffix('"'));
+        values.filter_map(Self::parse).max_by_key(|record| record.generation)
+    }
+
+    /// Returns the states if they are recent and describe these servers.
+    fn states_of(self, servers: &str, now: i64) -> Vec<State> {
+        let is_recent = self.stopped == 0 || now.saturating_sub(self.stopped) < STOPPED_MAX_S;
+        if is_recent && self.servers == servers { self.states } else { Vec::new() }
+    }
+}
+
+fn digest(settings: &Settings) -> String {
+    let names: Vec<String> = settings.servers.iter().map(|server| server.name()).collect();
+    Md5::digest(names.join(" ")).iter().take(8).map(|byte| format!("{byte:02x}")).collect()
+}
+
+async fn attrd_updater(id: &str, arguments: &[&str]) -> Option<String> {
+    let mut command = Command::new("/proc/self/exe");
+    command.args(["attrd_updater", "--name", &format!("servers-of-{id}")]).args(arguments);
+    let output = command.stdin(Stdio::null()).kill_on_drop(true).output().await.ok()?;
+    output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+async fn read(id: &str) -> Record {
+    let output =
+        tokio::time::timeout(REQUEST_TIMEOUT, attrd_updater(id, &["--query", "--all"])).await;
+    output.ok().flatten().and_then(|output| Record::newest(&output)).unwrap_or_default()
+}
+
+fn now() -> i64 {
+    jiff::Timestamp::now().as_second()
+}
+
+/// Returns the states that a director on any node has published, in the order of the settings.
+pub fn published_states(id: &str, settings: &Settings) -> Vec<State> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let record = runtime.map(|runtime| runtime.block_on(read(id))).unwrap_or_default();
+    record.states_of(&digest(settings), now())
+}
+
+/// Publishes the record of one director. If changes come faster than they are written, only the last one is.
+#[derive(Debug)]
+pub(super) struct Handover {
+    record: watch::Sender<Record>,
+    task: JoinHandle<()>,
+}
+
+impl Handover {
+    /// Also returns the states that the previous director has left, in the order of the settings.
+    pub(super) async fn begin(id: &str, settings: &Settings) -> (Self, Vec<State>) {
+        let previous = read(id).await;
+        let generation = previous.generation.saturating_add(1);
+        let (record, changes) = watch::channel(Record { generation, ..Record::default() });
+        let task = tokio::spawn(write(id.to_owned(), changes));
+        (Self { record, task }, previous.states_of(&digest(settings), now()))
+    }
+
+    pub(super) fn publish(&self, settings: &Settings, states: Vec<State>) {
+        let next = Record { servers: digest(settings), states, ..self.record.borrow().clone() };
+        self.record.send_if_modified(|record| std::mem::replace(record, next) != *record);
+    }
+
+    /// Adds the time of the stop, and waits until the record is written.
+    pub(super) async fn end(&mut self) {
+        self.record.send_modify(|record| record.stopped = now());
+        // The next director can also use the record without that time.
+        let _late = tokio::time::timeout(REQUEST_TIMEOUT, &mut self.task).await;
+    }
+}
+
+async fn write(id: String, mut changes: watch::Receiver<Record>) {
+    while changes.changed().await.is_ok() {
+        let record = changes.borrow_and_update().clone();
+        if attrd_updater(&id, &["--private", "--update", &record.text()]).await.is_none() {
+            tracing::warn!(
+                "director {id}: the states of its servers could not be sent to the other nodes"
+            );
+        }
+        if record.stopped != 0 {
+            return;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_newest_record_counts_and_only_for_the_same_servers() {
+        let output = "name=\"s\" host=\"a\" value=\"10 1000 ab udn\"\nname=\"s\" host=\"b\" value=\"9 0 ab uuu\"\n\
+                      name=\"s\" host=\"c\" value=\"11\"\n";
+        let record = Record::newest(output).unwrap();
+        assert_eq!(record.text(), "10 1000 ab udn");
+        assert_eq!(record.clone().states_of("ab", 1001), [State::Up, State::Down, State::Unknown]);
+        assert_eq!(record.clone().states_of("cd", 1001), []);
+        assert_eq!(record.states_of("ab", 1000 + STOPPED_MAX_S), []);
+    }
+}
