@@ -1,8 +1,9 @@
 //! Virtual servers with their real servers, as `pcs director create` takes them.
 
+use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use crate::plan::{Command, Kind, Place, Plan};
+use crate::plan::{Command, Kind, Place, Plan, quote};
 use crate::service::is_ip;
 
 /// How a real server is checked.
@@ -20,6 +21,13 @@ impl Check {
     pub(crate) fn new(what: impl Into<String>) -> Self {
         Self { what: what.into(), ..Self::default() }
     }
+}
+
+/// Returns the check of one page. Blanks and quotes are encoded, because options can follow the path.
+pub(crate) fn page(scheme: &str, path: &str) -> String {
+    let slash = if path.starts_with('/') { "" } else { "/" };
+    let path = path.replace(' ', "%20").replace('"', "%22").replace('\'', "%27");
+    format!("{scheme}:{slash}{path}")
 }
 
 /// A real server.
@@ -193,8 +201,8 @@ impl VirtualServer {
         is_one.then_some(first.what)
     }
 
-    /// Takes what answers must be like from the checks of the servers: a director has that once for all of them. Where
-    /// it was different, no server may be held against the answer of another one.
+    /// Makes a requirement that all servers have in common an option of the director. If it differs, each HTTP check
+    /// keeps its own.
     fn agree_on_answers(&mut self, plan: &mut Plan) {
         for (name, kinds) in ANSWERS {
             let place = self.place.clone();
@@ -215,24 +223,38 @@ impl VirtualServer {
                 }
                 continue;
             }
-            if name != "virtualhost" {
+            let mut is_lost = false;
+            for (check, value) in checks.into_iter().zip(wanted) {
+                match value {
+                    Some(value) if check.what.starts_with("http") => {
+                        check.what.push_str(&format!(" {name}={}", quote(&value)));
+                    }
+                    other => is_lost |= other.is_some(),
+                }
+            }
+            if is_lost {
                 let text = format!(
                     "{name}: it was not the same for all servers, as it must be here: it is left out; for such a check use check=command:LINE"
                 );
                 plan.say(Kind::Differs, &place, text);
-                continue;
-            }
-            // a page may only be there under the name of its site
-            for (check, _) in checks.iter_mut().zip(&wanted).filter(|(_, value)| **value != first) {
-                check.what = "tcp".to_owned();
-                check.options.retain(|(known, _)| !ANSWERS.iter().any(|(name, _)| name == known));
-            }
-            let text = "virtualhost: it was not the same for all servers, as it must be here: those with another one than the first are only connected to";
-            plan.say(Kind::Differs, &place, text);
-            if let Some(value) = first {
-                self.set(name, value);
             }
         }
+    }
+
+    /// Keeps the first of the servers that have the same address and port.
+    fn remove_repeated_servers(&mut self, plan: &mut Plan) {
+        let mut seen = BTreeSet::new();
+        self.servers.retain(|server| {
+            let is_first = seen.insert((server.ip.clone(), server.port.clone()));
+            if !is_first {
+                let text = format!(
+                    "{} would get connections at one port more than once: only its first entry, with that weight and check, is used",
+                    server.ip
+                );
+                plan.say(Kind::Differs, &self.place, text);
+            }
+            is_first
+        });
     }
 
     /// Servers that get packets as they are get them for the port that they were sent to, whatever the old file says.
@@ -266,20 +288,13 @@ impl VirtualServer {
         let mut left = |name: &str, why: &str| {
             plan.say(Kind::Left, &place, format!("{name}: {why}"));
         };
-        self.options.retain(|(name, value)| match *name {
+        self.options.retain(|(name, _)| match *name {
             "hysteresis" => {
                 left(name, "the quorum is lost and regained at the same number");
                 false
             }
             "alpha" => {
                 left(name, "a director checks servers by itself when it starts");
-                false
-            }
-            "status" if value != "any" && value.parse::<u16>().is_err() => {
-                left(
-                    name,
-                    "one status can be expected; without one all that are no errors are good",
-                );
                 false
             }
             _ => true,
@@ -298,6 +313,7 @@ impl VirtualServer {
         if matches!(self.get("forward"), Some("dr" | "tun")) && self.ip().is_some() {
             self.keep_port(plan);
         }
+        self.remove_repeated_servers(plan);
         if self.get("persistence").is_none() {
             self.options.retain(|(name, _)| *name != "granularity");
         }

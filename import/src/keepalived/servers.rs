@@ -1,18 +1,48 @@
 //! The part of keepalived.conf about virtual servers.
 
+mod check;
+
 use std::net::Ipv4Addr;
 
 use super::blocks::Entry;
 use super::keys::meant;
+use super::values::report_surplus;
 use crate::balancer::{Check, Server, VirtualServer};
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Kind, Place, Plan, quote};
 use crate::service::{self, duration, endpoint, is_ip, milliseconds};
+use crate::text::shell_words;
 
 /// A `/24` has no more addresses.
 const RANGE_MAX: u32 = 256;
 
 /// The time between two checks where `delay_loop` says nothing.
 const INTERVAL: &str = "60s";
+
+/// The keys of virtual servers and their checks that take one value.
+const ONE_VALUE: [&str; 22] = [
+    "delay_loop",
+    "connect_timeout",
+    "misc_timeout",
+    "delay_before_retry",
+    "retry",
+    "nb_get_retry",
+    "lvs_sched",
+    "lb_algo",
+    "protocol",
+    "persistence_timeout",
+    "persistence_granularity",
+    "quorum",
+    "hysteresis",
+    "virtualhost",
+    "weight",
+    "uthreshold",
+    "connect_port",
+    "path",
+    "digest",
+    "regex",
+    "name",
+    "type",
+];
 
 /// Options that servers and checks below take over, unless they have their own.
 #[derive(Clone, Debug, Default)]
@@ -48,19 +78,24 @@ impl Timers {
 }
 
 /// Returns the virtual servers of a block: one for each address of a group.
-pub(super) fn read(block: &Entry, groups: &[&Entry], _script_user: Option<&str>, plan: &mut Plan) -> Vec<VirtualServer> {
+pub(super) fn read(
+    block: &Entry,
+    groups: &[&Entry],
+    script_user: Option<&str>,
+    plan: &mut Plan,
+) -> Vec<VirtualServer> {
     let mut server = VirtualServer { place: block.place.clone(), ..VirtualServer::default() };
     let mut timers = Timers::default();
-    let entries = meant(block, plan);
+    let entries = entries(block, plan);
     for entry in &entries {
         if !timers.take(entry, plan) && entry.key != "real_server" {
-            option(&mut server, entry, plan);
+            option(&mut server, entry, script_user, plan);
         }
     }
     let addresses = addresses(&block.values, groups, &block.place, plan);
     let port = addresses.first().map(|(_, port)| port.clone()).unwrap_or_default();
     for real in entries.iter().filter(|entry| entry.key == "real_server") {
-        real_server(&mut server, real, &port, &timers, plan);
+        real_server(&mut server, real, &port, &timers, script_user, plan);
     }
     let is_mark = block.value() == "fwmark";
     if !is_mark && !entries.iter().any(|entry| entry.key == "protocol") {
@@ -93,6 +128,9 @@ fn addresses(
     place: &Place,
     plan: &mut Plan,
 ) -> Vec<(Option<String>, String)> {
+    let count =
+        if words.first().is_some_and(|word| word.contains(':') && !is_ip(word)) { 1 } else { 2 };
+    report_surplus(words.get(count..).unwrap_or_default(), place, plan);
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     match words.as_slice() {
         ["fwmark", mark, ..] => vec![(None, (*mark).to_owned())],
@@ -156,13 +194,26 @@ fn range(text: &str) -> Vec<String> {
     }
 }
 
-fn option(server: &mut VirtualServer, entry: &Entry, plan: &mut Plan) {
+fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, plan: &mut Plan) {
     let (place, value) = (&entry.place, entry.value());
     let mut unknown = |what: &str| {
         plan.say(Kind::Unread, place, format!("{} '{value}' is no {what}", entry.key));
     };
     match entry.key.as_str() {
         "lvs_sched" | "lb_algo" => server.set("scheduler", value.to_lowercase()),
+        "lvs_method" | "lb_kind"
+            if value.eq_ignore_ascii_case("tun")
+                && entry.values.len() > 1
+                && entry.values[1..] != ["type", "ipip"] =>
+        {
+            server.set("forward", "tun");
+            let text = format!(
+                "{} {}: only plain IP-in-IP tunnels are supported",
+                entry.key,
+                entry.text()
+            );
+            plan.say(Kind::Unread, place, text);
+        }
         "lvs_method" | "lb_kind" => match value.to_lowercase().as_str() {
             "nat" => server.set("forward", "nat"),
             "dr" => server.set("forward", "dr"),
@@ -188,10 +239,17 @@ fn option(server: &mut VirtualServer, entry: &Entry, plan: &mut Plan) {
             server.set(name, value);
         }
         "quorum" => plan.say(Kind::Differs, place, "quorum 0: at least one server must work"),
-        "quorum_up" => server.set("quorum_up", entry.text()),
-        "quorum_down" => server.set("quorum_down", entry.text()),
-        "alpha" => server.set("alpha", "yes"),
-        "inhibit_on_failure" => server.set("inhibit", "yes"),
+        "quorum_up" | "quorum_down" => {
+            let own = entry.values.get(1..).unwrap_or_default().join(" ");
+            let user = Some(own.as_str()).filter(|own| !own.is_empty()).or(script_user);
+            let name = if entry.key == "quorum_up" { "quorum_up" } else { "quorum_down" };
+            server.set(name, program(value, user, place, plan));
+        }
+        "alpha" | "inhibit_on_failure" => {
+            if is_on(entry, plan) {
+                server.set(if entry.key == "alpha" { "alpha" } else { "inhibit" }, "yes");
+            }
+        }
         "virtualhost" => server.set("virtualhost", value),
         "smtp_alert" | "hysteresis" => {}
         key => plan.say(Kind::Left, place, format!("{key}: has no counterpart")),
@@ -203,6 +261,7 @@ fn real_server(
     block: &Entry,
     virtual_port: &str,
     timers: &Timers,
+    script_user: Option<&str>,
     plan: &mut Plan,
 ) {
     let ip = block.value().to_owned();
@@ -219,7 +278,7 @@ fn real_server(
     });
     let mut real = Server { ip, port, ..Server::default() };
     let mut timers = timers.clone();
-    let entries = meant(block, plan);
+    let entries = entries(block, plan);
     let mut checks = Vec::new();
     let mut site = server.get("virtualhost").map(str::to_owned);
     for entry in &entries {
@@ -233,8 +292,13 @@ fn real_server(
             }
             "weight" => real.weight = Some(entry.value().to_owned()).filter(|text| text != "1"),
             "uthreshold" => real.max = Some(entry.value().to_owned()),
-            "inhibit_on_failure" => server.set("inhibit", "yes"),
-            "alpha" => server.set("alpha", "yes"),
+            "inhibit_on_failure" | "alpha" => option(server, entry, script_user, plan),
+            key @ ("notify_up" | "notify_down") => {
+                let text = format!(
+                    "{key}: this script was called when the real server changed, and is not called now. An alert is called with each change, and CRM_alert_attribute_name and CRM_alert_attribute_value tell which: adapt the script, then 'pcs alert create path=SCRIPT'"
+                );
+                plan.say(Kind::Todo, &entry.place, text);
+            }
             "virtualhost" => site = Some(entry.value().to_owned()),
             key if key.ends_with("_CHECK") || key.ends_with("_GET") => checks.push(entry),
             "smtp_alert" => {}
@@ -247,100 +311,56 @@ fn real_server(
         plan.say(Kind::Todo, &more.place, text);
     }
     real.check = match checks.first() {
-        Some(entry) => check(entry, &timers, plan),
+        Some(entry) => check::read(entry, &timers, site, script_user, plan),
         None => Check::new("none"),
     };
-    let has_site = real.check.options.iter().any(|(name, _)| *name == "virtualhost");
-    if real.check.what.starts_with("http") && !has_site {
-        real.check.options.extend(site.map(|site| ("virtualhost", site)));
-    }
     server.servers.push(real);
 }
 
-fn check(block: &Entry, timers: &Timers, plan: &mut Plan) -> Check {
-    let mut timers = timers.clone();
-    let mut check = Check::default();
-    let mut entries = meant(block, plan);
-    // SMTP_CHECK may have its options in a block of their own
-    if let Some(at) = entries.iter().position(|entry| entry.key == "host") {
-        let host = entries.remove(at);
-        entries.extend(meant(&host, plan));
-    }
-    let of = |key: &str| entries.iter().find(|entry| entry.key == key);
-    let text = |key: &str| of(key).map(Entry::text);
-    check.what = match block.key.as_str() {
-        "HTTP_GET" | "SSL_GET" => {
-            let urls: Vec<&Entry> = entries.iter().filter(|entry| entry.key == "url").collect();
-            for more in urls.iter().skip(1) {
-                let text = "only the first url is asked for; for more use check=command:LINE";
-                plan.say(Kind::Todo, &more.place, text);
-            }
-            let scheme = if block.key == "HTTP_GET" { "http" } else { "https" };
-            let parts = urls.first().map(|url| meant(url, plan)).unwrap_or_default();
-            let mut path = "/".to_owned();
-            for part in parts {
-                match part.key.as_str() {
-                    "path" => path = part.text(),
-                    "status_code" => check.options.push(("status", part.text())),
-                    "digest" => check.options.push(("digest", part.text())),
-                    "regex" => check.options.push(("expect", part.text())),
-                    _ => check.options.push(("virtualhost", part.text())),
-                }
-            }
-            format!("{scheme}:{path}")
-        }
-        "TCP_CHECK" => "tcp".to_owned(),
-        "SMTP_CHECK" => "smtp".to_owned(),
-        "PING_CHECK" => "ping".to_owned(),
-        "DNS_CHECK" => format!("dns:{}", text("name").unwrap_or_else(|| ".".to_owned())),
-        "UDP_CHECK" => "udp".to_owned(),
-        "MISC_CHECK" => {
-            if of("misc_dynamic").is_some() {
-                check.options.push(("dynamic", "yes".to_owned()));
-            }
-            match text("misc_path").filter(|line| !line.trim().is_empty()) {
-                Some(line) => format!("command:{line}"),
-                None => {
-                    let text = "MISC_CHECK has no misc_path, the command that checks";
-                    plan.say(Kind::Unread, &block.place, text);
-                    "tcp".to_owned()
-                }
-            }
-        }
-        other => {
-            plan.say(
-                Kind::Todo,
-                &block.place,
-                format!("{other}: has no counterpart: choose another"),
-            );
-            "none".to_owned()
-        }
-    };
-    for entry in &entries {
-        if entry.key == "nb_get_retry" && block.key == "TCP_CHECK" {
-            let text = "nb_get_retry is read as 'retry'; keepalived 2 skips it in TCP_CHECK";
-            plan.say(Kind::Corrected, &entry.place, text);
-        }
-        if timers.take(entry, plan) {
-            continue;
-        }
-        match entry.key.as_str() {
-            "connect_port" => check.port = Some(entry.value().to_owned()),
-            "virtualhost" => check.options.push(("virtualhost", entry.value().to_owned())),
-            "url" | "name" | "misc_path" | "misc_dynamic" | "enable_sni" => {}
-            key => plan.say(Kind::Left, &entry.place, format!("{key}: has no counterpart")),
-        }
-    }
-    let (retries, delay) = match block.key.as_str() {
-        "HTTP_GET" | "SSL_GET" => ("1", "3s"),
-        "DNS_CHECK" => ("3", "1s"),
-        "MISC_CHECK" => ("0", "1s"),
-        _ => ("1", "1s"),
-    };
-    let or = |given: Option<String>, default: &str| given.unwrap_or_else(|| default.to_owned());
-    check.options.push(("interval", or(timers.interval, INTERVAL)));
-    check.options.push(("timeout", or(timers.timeout, "5s")));
-    check.options.push(("retries", or(timers.retries, retries)));
-    check.options.push(("delay", or(timers.delay, delay)));
-    check
+/// Reads a switch, which is on unless its value says otherwise.
+fn is_on(entry: &Entry, plan: &mut Plan) -> bool {
+    let value = model::read_boolean(entry.value());
+    report_surplus(
+        entry.values.get(usize::from(value.is_some())..).unwrap_or_default(),
+        &entry.place,
+        plan,
+    );
+    value.unwrap_or(true)
 }
+
+/// Returns the entries of a block like [`meant`], and reports the words behind their values.
+fn entries(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
+    let entries = meant(block, plan);
+    for entry in &entries {
+        let count = match entry.key.as_str() {
+            "ops" | "misc_dynamic" | "enable_sni" | "url" | "host" => 0,
+            key if key.ends_with("_CHECK") || key.ends_with("_GET") => 0,
+            "real_server" | "sorry_server" | "user" => 2,
+            "quorum_up" | "quorum_down" => 3,
+            "lvs_method" | "lb_kind" if !entry.value().eq_ignore_ascii_case("tun") => 1,
+            key if ONE_VALUE.contains(&key) => 1,
+            _ => continue,
+        };
+        report_surplus(entry.values.get(count..).unwrap_or_default(), &entry.place, plan);
+    }
+    entries
+}
+
+/// Returns a command as `exec:` takes it. keepalived splits the line into words and runs them without a shell.
+/// `user` is `USER` or `USER GROUP`.
+fn program(line: &str, user: Option<&str>, place: &Place, plan: &mut Plan) -> String {
+    let words = shell_words(line);
+    if words.iter().any(|word| {
+        word.starts_with(['|', '&', '<', '>']) || word.starts_with("2>") || word.ends_with(';')
+    }) {
+        let text = "the command runs without a shell, as under keepalived 2, so signs such as ; | > are arguments. If a shell should read them, write: /bin/sh -c 'LINE'";
+        plan.say(Kind::Todo, place, text);
+    }
+    let user = user.filter(|user| *user != "root").unwrap_or_default().split_whitespace();
+    let user = ["user", "group"].into_iter().zip(user).map(|(key, name)| format!("{key}={name}"));
+    let words: Vec<String> = user.chain(words).map(|word| quote(&word)).collect();
+    format!("exec:{}", words.join(" "))
+}
+
+#[cfg(test)]
+mod tests;

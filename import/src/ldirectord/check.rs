@@ -1,7 +1,7 @@
 //! How ldirectord checks a real server.
 
 use super::options::{Options, Section};
-use crate::balancer::Check;
+use crate::balancer::{Check, page};
 use crate::plan::{Kind, Place, Plan};
 
 /// Services that a virtual port stands for.
@@ -116,8 +116,8 @@ impl Checks<'_> {
                     }
                     None => (None, request),
                 };
-                let slash = if path.starts_with('/') { "" } else { "/" };
-                let mut check = Check::new(format!("{service}:{slash}{path}"));
+                let mut check = Check::new(format!("{} follow=yes", page(service, path)));
+                check.options.push(("status", "200-299".to_owned()));
                 if let Some(expected) = receive {
                     check.options.push(("expect", expected.to_owned()));
                 }
@@ -133,7 +133,8 @@ impl Checks<'_> {
                     );
                     plan.say(Kind::Differs, place, text);
                 }
-                Check::new(format!("dns:{}", request.unwrap_or(".")))
+                let protocol = if self.is_udp { "" } else { " protocol=tcp" };
+                Check::new(format!("dns:{}{protocol}", request.unwrap_or(".")))
             }
             "smtp" | "submission" => Check::new("smtp"),
             "none" => Check::new(plain),

@@ -1,0 +1,149 @@
+//! The checks of a real server: `HTTP_GET`, `TCP_CHECK`, `MISC_CHECK` and the others.
+
+use super::{Entry, INTERVAL, Timers, entries, program};
+use crate::balancer::{Check, page};
+use crate::plan::{Kind, Plan, quote};
+
+/// The status codes that keepalived accepts without `status_code`.
+const DEFAULT_STATUS: &str = "200-299";
+
+/// Reads a check. `site` is the `virtualhost` of the real server.
+pub(super) fn read(
+    block: &Entry,
+    timers: &Timers,
+    site: Option<String>,
+    script_user: Option<&str>,
+    plan: &mut Plan,
+) -> Check {
+    let mut timers = timers.clone();
+    let mut check = Check::default();
+    let mut entries = self::entries(block, plan);
+    // SMTP_CHECK may have its options in a block of their own
+    if let Some(at) = entries.iter().position(|entry| entry.key == "host") {
+        let host = entries.remove(at);
+        entries.extend(self::entries(&host, plan));
+    }
+    let of = |key: &str| entries.iter().find(|entry| entry.key == key);
+    check.what = match block.key.as_str() {
+        "HTTP_GET" | "SSL_GET" => {
+            let scheme = if block.key == "HTTP_GET" { "http" } else { "https" };
+            let site = of("virtualhost").map(|entry| entry.value().to_owned()).or(site);
+            let mut urls: Vec<Check> = Vec::new();
+            for entry in entries.iter().filter(|entry| entry.key == "url") {
+                urls.push(url(entry, scheme, site.as_deref(), plan));
+            }
+            if urls.len() > 1 {
+                urls.iter().map(with_options).collect::<Vec<_>>().join(" ")
+            } else {
+                check = urls
+                    .pop()
+                    .unwrap_or_else(|| url(&Entry::default(), scheme, site.as_deref(), plan));
+                check.what.clone()
+            }
+        }
+        "TCP_CHECK" => "tcp".to_owned(),
+        "SMTP_CHECK" => "smtp".to_owned(),
+        "PING_CHECK" => "ping".to_owned(),
+        "DNS_CHECK" => {
+            let value = |key, default| of(key).map_or(default, Entry::value);
+            format!("dns:{} type={}", value("name", "."), value("type", "SOA"))
+        }
+        "UDP_CHECK" => "udp".to_owned(),
+        "MISC_CHECK" => {
+            if of("misc_dynamic").is_some() {
+                check.options.push(("dynamic", "yes".to_owned()));
+            }
+            match of("misc_path").filter(|path| !path.value().trim().is_empty()) {
+                Some(path) => {
+                    let user = of("user").map(Entry::text);
+                    command(path, user.as_deref().or(script_user), plan)
+                }
+                None => {
+                    let text = "MISC_CHECK has no misc_path, the command that checks";
+                    plan.say(Kind::Unread, &block.place, text);
+                    "tcp".to_owned()
+                }
+            }
+        }
+        other => {
+            plan.say(
+                Kind::Todo,
+                &block.place,
+                format!("{other}: has no counterpart: choose another"),
+            );
+            "none".to_owned()
+        }
+    };
+    for entry in &entries {
+        if entry.key == "nb_get_retry" && block.key == "TCP_CHECK" {
+            let text = "nb_get_retry is read as 'retry'; keepalived 2 skips it in TCP_CHECK";
+            plan.say(Kind::Corrected, &entry.place, text);
+        }
+        if timers.take(entry, plan) {
+            continue;
+        }
+        match entry.key.as_str() {
+            "connect_port" => check.port = Some(entry.value().to_owned()),
+            "url" | "virtualhost" | "enable_sni" | "name" | "type" | "misc_path"
+            | "misc_dynamic" | "user" => {}
+            key => plan.say(Kind::Left, &entry.place, format!("{key}: has no counterpart")),
+        }
+    }
+    let (retries, delay) = match block.key.as_str() {
+        "HTTP_GET" | "SSL_GET" => ("1", "3s"),
+        "DNS_CHECK" => ("3", "1s"),
+        "MISC_CHECK" => ("0", "1s"),
+        _ => ("1", "1s"),
+    };
+    let or = |given: Option<String>, default: &str| given.unwrap_or_else(|| default.to_owned());
+    check.options.push(("interval", or(timers.interval, INTERVAL)));
+    check.options.push(("timeout", or(timers.timeout, "5s")));
+    check.options.push(("retries", or(timers.retries, retries)));
+    check.options.push(("delay", or(timers.delay, delay)));
+    check
+}
+
+/// Reads a `url` block.
+fn url(block: &Entry, scheme: &str, site: Option<&str>, plan: &mut Plan) -> Check {
+    let mut check = Check::new(page(scheme, "/"));
+    let mut site = site.map(str::to_owned);
+    let mut codes = Vec::new();
+    for entry in entries(block, plan) {
+        let value = entry.value().to_owned();
+        match entry.key.as_str() {
+            "path" => check.what = page(scheme, &value),
+            "status_code" => codes.extend(entry.values),
+            "digest" => check.options.push(("digest", value)),
+            "regex" => check.options.push(("expect", value)),
+            "virtualhost" => site = Some(value),
+            key => plan.say(Kind::Unread, &entry.place, format!("{key}: has no counterpart")),
+        }
+    }
+    let status = if codes.is_empty() { DEFAULT_STATUS.to_owned() } else { codes.join(",") };
+    check.options.push(("status", status));
+    check.options.extend(site.map(|site| ("virtualhost", site)));
+    check
+}
+
+/// Writes a page with its own options behind it.
+fn with_options(page: &Check) -> String {
+    let options = page.options.iter().map(|(name, value)| format!(" {name}={}", quote(value)));
+    page.what.clone() + &options.collect::<String>()
+}
+
+/// Returns the check of a `misc_path`.
+fn command(path: &Entry, user: Option<&str>, plan: &mut Plan) -> String {
+    let mut line = path.value().to_owned();
+    if let [_, arguments @ ..] = path.values.as_slice()
+        && !arguments.is_empty()
+    {
+        let text = "misc_path: the words behind the first are read as arguments; keepalived needs quotes around the whole command";
+        plan.say(Kind::Corrected, &path.place, text);
+        line.extend(arguments.iter().map(|word| format!(" {}", quote(word))));
+    }
+    // The director would replace these.
+    if ["%h", "%p", "%%"].iter().any(|placeholder| line.contains(placeholder)) {
+        line = line.replace('%', "%%");
+    }
+    program(&line, user, &path.place, plan)
+}
