@@ -23,7 +23,7 @@ pub(crate) fn missing(story: &str) -> Option<String> {
 }
 
 /// The parameters of the agents that need some.
-const PARAMETERS: [(&str, &str); 8] = [
+const PARAMETERS: [(&str, &str); 10] = [
     ("IPaddr2", "-o ip=172.25.0.100"),
     ("ClusterMon", "-o htmlfile=/run/cluster.html"),
     ("ifspeed", "-o iface=eth0"),
@@ -32,9 +32,22 @@ const PARAMETERS: [(&str, &str); 8] = [
     ("connections", "-o interface=eth0"),
     ("director", "-o virtual=172.25.0.101:80 -o server=172.25.0.2"),
     ("realserver", "-o ip=172.25.0.102"),
+    ("route", "-o route='blackhole 198.51.100.0/24'"),
+    ("script", "-o script=/run/service"),
 ];
 
+/// A resource script of Heartbeat.
+const SCRIPT: &str = "#!/bin/sh
+case $1 in
+start) touch /run/service.on;;
+stop) rm -f /run/service.on;;
+status) test -e /run/service.on && echo running;;
+esac
+";
+
 fn tested(world: &mut World) -> Told {
+    world.host(0).write_file("/run/service", SCRIPT)?;
+    world.does(0, "chmod 755 /run/service")?;
     let mut failed = Vec::new();
     for (provider, name) in agents::list() {
         // these two cannot start without what they look after: the kernel's balancer, a disk
@@ -57,7 +70,8 @@ fn tested(world: &mut World) -> Told {
             world.run(0, &format!("chmod 755 {file} && ocf-tester -n tried {given} {file}"))?;
         // Its DTD is that of OCF 1.0, so it refuses the metadata of all agents that use 1.1, Pacemaker's too.
         let metadata = agents::metadata(provider, name).unwrap_or_default();
-        let is_newer = ["reloadable=", "unique-group="].iter().any(|word| metadata.contains(word));
+        let is_newer = ["reloadable=", "unique-group="].iter().any(|word| metadata.contains(word))
+            || !metadata.contains("<!DOCTYPE");
         let wanted: &[&str] = match is_newer {
             true => &["does not conform to ra-api-1.dtd", "failed 1 tests"],
             false => &["passed all tests"],
