@@ -225,7 +225,20 @@ impl<'a> Sense<'a> {
             .collect();
         let Some(constraints) = self.configuration.child("constraints") else { return };
         let nodes = self.node_names();
+        let templates = self.all_resources().filter(|resource| resource.name() == "template");
+        let collections: BTreeSet<&str> = templates
+            .chain(tags.into_iter().flat_map(Element::children))
+            .filter_map(Element::id)
+            .collect();
         for element in constraints.descendants() {
+            let is_collection = |side| element.get(side).is_some_and(|id| collections.contains(id));
+            if is_collection("rsc") && is_collection("with-rsc") {
+                let text = format!(
+                    "{} is ignored, because two templates or tags cannot be colocated; use resource sets",
+                    describe(element)
+                );
+                self.say(Level::Error, element, text);
+            }
             for name in ["rsc", "with-rsc", "first", "then"] {
                 if let Some(value) = element.get(name)
                     && !known.contains(value)

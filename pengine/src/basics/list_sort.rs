@@ -41,17 +41,6 @@ fn sort_with<T: Clone>(
     }
 }
 
-/// Inserts before the first element that is not smaller.
-pub(crate) fn insert_sorted<T>(
-    list: &mut Vec<T>,
-    item: T,
-    mut compare: impl FnMut(&T, &T) -> Ordering,
-) {
-    let at =
-        list.iter().position(|other| compare(other, &item) != Ordering::Less).unwrap_or(list.len());
-    list.insert(at, item);
-}
-
 /// Compares names so that runs of digits count as numbers.
 pub(crate) fn compare_names(a: &str, b: &str) -> Ordering {
     let (mut a, mut b) = (a.as_bytes(), b.as_bytes());
@@ -91,7 +80,7 @@ fn take_digits(text: &[u8]) -> (&[u8], &[u8]) {
 
 #[cfg(test)]
 mod tests {
-    use super::{compare_names, insert_sorted, list_sort};
+    use super::{compare_names, list_sort};
     use std::cmp::Ordering;
 
     #[test]
@@ -115,12 +104,5 @@ mod tests {
         assert_eq!(compare_names("node02", "node2"), Ordering::Equal);
         assert_eq!(compare_names("a", "B"), Ordering::Less);
         assert_eq!(compare_names("n", "n1"), Ordering::Less);
-    }
-
-    #[test]
-    fn a_new_element_goes_before_its_equals() {
-        let mut list = vec![(1, 'a'), (2, 'b'), (3, 'c')];
-        insert_sorted(&mut list, (2, 'x'), |a, b| a.0.cmp(&b.0));
-        assert_eq!(list[1], (2, 'x'));
     }
 }

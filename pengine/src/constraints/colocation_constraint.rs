@@ -9,7 +9,7 @@ use crate::basics::task::{self, Task};
 use crate::basics::values;
 use crate::constraints::constrained::{Colocation, Constrained};
 use crate::constraints::resource_sets::{
-    as_sets, existing_members, last_member, sequential, set_members, sets,
+    as_sets, existing_members, is_collection, last_member, sequential, set_members, sets,
 };
 use crate::state::action::relation::IF_REQUIRED_ON_SAME_NODE;
 use crate::state::cluster::Cluster;
@@ -23,6 +23,12 @@ struct Common<'a> {
 
 /// Reads one constraint.
 pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
+    // Two templates or tags cannot be colocated; `crm_verify` reports such a constraint.
+    let names_collection =
+        |side| element.get(side).is_some_and(|id| is_collection(&all.cluster, id));
+    if names_collection("rsc") && names_collection("with-rsc") {
+        return;
+    }
     let expanded = as_sets(
         &all.cluster,
         element,
@@ -129,8 +135,12 @@ fn within(all: &mut Constrained, set: &Element, score: Score, common: &Common<'_
     let members = set_members(&all.cluster, set);
     let role = role(set.get("role"));
     if score >= Score::ZERO {
+        // As in a group, each member follows the previous one. With `ordering="listed"` it follows the next one.
+        let is_listed = set.get("ordering").is_some_and(|text| !text.eq_ignore_ascii_case("group"));
         for pair in members.windows(2) {
-            add(all, common, score, (pair[1], role), (pair[0], role));
+            let (dependent, primary) =
+                if is_listed { (pair[0], pair[1]) } else { (pair[1], pair[0]) };
+            add(all, common, score, (dependent, role), (primary, role));
         }
     } else {
         // each must avoid all before it

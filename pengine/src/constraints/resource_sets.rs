@@ -11,6 +11,11 @@ fn collection<'a>(cluster: &'a Cluster, id: &str) -> Option<&'a [String]> {
     found.filter(|_| find_resource(cluster, id).is_none()).map(Vec::as_slice)
 }
 
+/// Returns `true` if a reference names a template or a tag.
+pub(crate) fn is_collection(cluster: &Cluster, id: &str) -> bool {
+    collection(cluster, id).is_some()
+}
+
 /// Appends the resources that a reference in a set stands for, through tags of tags; tells whether
 /// all of them exist.
 fn expand(cluster: &Cluster, id: &str, within: &[&str], out: &mut Vec<String>) -> bool {
@@ -63,8 +68,8 @@ pub(crate) fn as_sets(
         }
         return Some(copy);
     }
-    let is_collection = |id: Option<&str>| id.is_some_and(|id| collection(cluster, id).is_some());
-    if !sides.iter().any(|(reference, _, _)| is_collection(element.get(reference))) {
+    let mut references = sides.iter().filter_map(|(reference, _, _)| element.get(reference));
+    if !references.any(|id| is_collection(cluster, id)) {
         return None;
     }
     let mut copy = element.clone();

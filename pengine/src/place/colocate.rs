@@ -1,9 +1,10 @@
 //! Colocations at work: who follows whom, and whose preferences count for whom.
 
+use std::collections::BTreeSet;
+
 use model::Score;
 
 use crate::basics::index::{ColocationIx, NodeIx, ResourceIx};
-use crate::basics::list_sort::insert_sorted;
 use crate::basics::role::Role;
 use crate::constraints::constrained::Colocation;
 use crate::place::placing::Placing;
@@ -62,23 +63,23 @@ impl Placing {
         colocation.influence || self.cluster[rsc].running_on.is_empty()
     }
 
-    fn add_this_with(&self, list: &mut Vec<ColocationIx>, new: ColocationIx) {
-        if !list.contains(&new) {
-            insert_sorted(list, new, |a, b| self.compare_others(*a, *b, true));
+    /// Removes repetitions and sorts by the importance of the primaries or of the dependents. Among equals, the
+    /// colocation that was gathered last comes first.
+    fn by_importance(&self, mut list: Vec<ColocationIx>, of_primary: bool) -> Vec<ColocationIx> {
+        if list.len() > 1 {
+            let mut seen = BTreeSet::new();
+            list.retain(|colocation| seen.insert(colocation.position()));
+            list.reverse();
+            list.sort_by(|a, b| self.compare_others(*a, *b, of_primary));
         }
-    }
-
-    fn add_with_this(&self, list: &mut Vec<ColocationIx>, new: ColocationIx) {
-        if !list.contains(&new) {
-            insert_sorted(list, new, |a, b| self.compare_others(*a, *b, false));
-        }
+        list
     }
 
     /// All colocations in which a resource follows others, the most important first.
     pub(crate) fn this_with(&self, rsc: ResourceIx) -> Vec<ColocationIx> {
         let mut list = Vec::new();
         self.gather_this_with(rsc, rsc, &mut list);
-        list
+        self.by_importance(list, true)
     }
 
     fn gather_this_with(&self, rsc: ResourceIx, origin: ResourceIx, list: &mut Vec<ColocationIx>) {
@@ -87,17 +88,16 @@ impl Placing {
         match &self.cluster[rsc].variant {
             Variant::Primitive => {
                 if rsc == origin {
-                    own.iter().for_each(|c| self.add_this_with(list, *c));
+                    list.extend(own);
                     if let Some(parent) = parent {
                         self.gather_this_with(parent, origin, list);
                     }
                 } else {
                     // what ties it to its own group's members is their affair. Of several colocations
                     // with one resource the first counts first, unlike among its own ones
-                    own.iter()
-                        .rev()
-                        .filter(|colocation| self.rules[**colocation].explicit())
-                        .for_each(|colocation| self.add_this_with(list, *colocation));
+                    list.extend(
+                        own.iter().rev().filter(|colocation| self.rules[**colocation].explicit()),
+                    );
                 }
             }
             Variant::Group { .. } => {
@@ -107,13 +107,14 @@ impl Placing {
                     // others follow the first member, unless one between them is left alone
                     let before = members.iter().take_while(|member| **member != origin);
                     if before.into_iter().any(|member| !self.cluster[*member].managed) {
-                        own.iter()
-                            .filter(|colocation| self.rules[**colocation].score.is_infinite())
-                            .for_each(|colocation| self.add_this_with(list, *colocation));
+                        list.extend(
+                            own.iter()
+                                .filter(|colocation| self.rules[**colocation].score.is_infinite()),
+                        );
                     }
                     return;
                 }
-                own.iter().for_each(|c| self.add_this_with(list, *c));
+                list.extend(own);
                 if let Some(parent) = parent {
                     self.gather_this_with(parent, origin, list);
                 }
@@ -122,14 +123,14 @@ impl Placing {
                 }
             }
             Variant::Clone(_) => {
-                own.iter().for_each(|c| self.add_this_with(list, *c));
+                list.extend(own);
                 if let Some(parent) = parent {
                     self.gather_this_with(parent, origin, list);
                 }
             }
             Variant::Bundle(_) => {
                 if self.bundle_colocations_concern(rsc, origin) {
-                    own.iter().for_each(|c| self.add_this_with(list, *c));
+                    list.extend(own);
                 }
             }
         }
@@ -139,7 +140,7 @@ impl Placing {
     pub(crate) fn with_this(&self, rsc: ResourceIx) -> Vec<ColocationIx> {
         let mut list = Vec::new();
         self.gather_with_this(rsc, rsc, &mut list);
-        list
+        self.by_importance(list, false)
     }
 
     fn gather_with_this(&self, rsc: ResourceIx, origin: ResourceIx, list: &mut Vec<ColocationIx>) {
@@ -148,17 +149,16 @@ impl Placing {
         match &self.cluster[rsc].variant {
             Variant::Primitive => {
                 if rsc == origin {
-                    own.iter().for_each(|c| self.add_with_this(list, *c));
+                    list.extend(own);
                     if let Some(parent) = parent {
                         self.gather_with_this(parent, origin, list);
                     }
                 } else {
                     // what ties it to its own group's members is their affair. Of several colocations
                     // with one resource the first counts first, unlike among its own ones
-                    own.iter()
-                        .rev()
-                        .filter(|colocation| self.rules[**colocation].explicit())
-                        .for_each(|colocation| self.add_with_this(list, *colocation));
+                    list.extend(
+                        own.iter().rev().filter(|colocation| self.rules[**colocation].explicit()),
+                    );
                 }
             }
             Variant::Group { .. } => {
@@ -167,7 +167,7 @@ impl Placing {
                 if origin != rsc && origin != last {
                     return;
                 }
-                own.iter().for_each(|c| self.add_with_this(list, *c));
+                list.extend(own);
                 if let Some(parent) = parent {
                     self.gather_with_this(parent, origin, list);
                 }
@@ -178,14 +178,14 @@ impl Placing {
                 }
             }
             Variant::Clone(_) => {
-                own.iter().for_each(|c| self.add_with_this(list, *c));
+                list.extend(own);
                 if let Some(parent) = parent {
                     self.gather_with_this(parent, origin, list);
                 }
             }
             Variant::Bundle(_) => {
                 if self.bundle_colocations_concern(rsc, origin) {
-                    own.iter().for_each(|c| self.add_with_this(list, *c));
+                    list.extend(own);
                 }
             }
         }

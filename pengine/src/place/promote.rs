@@ -514,13 +514,36 @@ impl Placing {
         colocation: &Colocation,
     ) {
         let cause = Cause::Colocation(colocation.index, primary);
-        let partner =
-            self.scene().compatible(dependent, primary, Some(colocation.primary_role), false);
-        if partner.is_some() {
+        if self.has_partner_in_role(dependent, primary, colocation) {
             self.sway(dependent, colocation.score, cause);
         } else if colocation.score.is_infinite() {
             self.sway(dependent, Score::MINUS_INFINITY, cause);
         }
+    }
+
+    /// Returns `true` if an instance of the primary has the colocation's role on the dependent's node, or on a node
+    /// with the same value of the colocation's `node-attribute`.
+    fn has_partner_in_role(
+        &self,
+        dependent: ResourceIx,
+        primary: ResourceIx,
+        colocation: &Colocation,
+    ) -> bool {
+        let role = colocation.primary_role;
+        let node = self.assigned_node(dependent);
+        let Some((attribute, node)) = colocation.node_attribute.as_deref().zip(node) else {
+            return self.scene().compatible(dependent, primary, Some(role), false).is_some();
+        };
+        let own = self.colocation_value(node, attribute, dependent);
+        let instances = self.cluster[primary].children.iter().copied();
+        instances
+            .filter(|&instance| {
+                !self.cluster.is_blocked(instance) && self.cluster.role_of(instance, false) == role
+            })
+            .filter_map(|instance| self.assigned_node(instance))
+            .any(|other| {
+                crate::place::colocate::same(own, self.colocation_value(other, attribute, primary))
+            })
     }
 }
 

@@ -107,7 +107,8 @@ fn shutdown_lock(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, element
 
 /// Has the history that holds a lock erased.
 pub(crate) fn forget_lock(cluster: &mut Cluster, book: &mut Book, rsc: ResourceIx, node: NodeIx) {
-    book.simple(cluster, rsc, task::LRM_DELETE, Some(node), false);
+    let action = book.simple(cluster, rsc, task::LRM_DELETE, Some(node), false);
+    book[action].meta.insert("on-fail", "ignore");
 }
 
 /// Where the resource was last started and stopped, as positions in its sorted history.

@@ -36,6 +36,7 @@ const KINDS: &[Kind] = &[
     Kind { without: without_degraded_results },
     Kind { without: without_cancelled_results },
     Kind { without: without_other_results },
+    Kind { without: without_promotion_by_attribute },
 ];
 
 /// The smallest document that differs for no allowed reason.
@@ -125,6 +126,16 @@ fn without_bundles_that_depend(document: &mut Element) -> bool {
             && sides.iter().any(|(name, role)| {
                 one.get(role).is_none() && one.get(name).is_some_and(|name| bundles.contains(name))
             })
+    })
+}
+
+/// A promotion follows an instance on any node with the same value of `node-attribute`
+/// (`promotable-colocation-with-node-attribute`); older versions look only at the same node.
+pub(crate) fn without_promotion_by_attribute(document: &mut Element) -> bool {
+    remove_colocations(document, |colocation| {
+        colocation.get("node-attribute").is_some()
+            && colocation.get("with-rsc-role").is_some()
+            && matches!(colocation.get("rsc-role"), Some("Promoted" | "Master"))
     })
 }
 

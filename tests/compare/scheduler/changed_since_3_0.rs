@@ -6,7 +6,7 @@ use cib::Element;
 
 use crate::changed_since_2_1::{
     Kind, colocations, homes, remove_colocations, remove_results, without_hash_order,
-    without_hash_order_of_room,
+    without_hash_order_of_room, without_promotion_by_attribute,
 };
 
 /// Differences from 3.0.0.
@@ -16,6 +16,7 @@ pub(crate) const KINDS: &[Kind] = &[
     Kind { without: without_negative_results },
     Kind { without: without_forgotten_colocations },
     Kind { without: without_circles_of_bundles },
+    Kind { without: without_promotion_by_attribute },
     // (last: it changes the ids that rules may ask for)
     Kind { without: without_hash_order },
     Kind { without: without_hash_order_of_room },

@@ -91,7 +91,11 @@ fn details(graph: &cib::Element) -> BTreeSet<String> {
             for child in action.children() {
                 // (what reads the feature set is told it elsewhere now)
                 let told = child.attributes().filter(|(name, _)| *name != "crm_feature_set");
-                for (name, value) in told {
+                // 2.1.5 gives the deletion of a history no `on-fail`; 3.0.2 does (`shutdown-lock-expiration`)
+                let is_deletion = part("operation") == "lrm_delete";
+                for (name, value) in
+                    told.filter(|(name, _)| !is_deletion || *name != "CRM_meta_on_fail")
+                {
                     all.insert(format!("{of}: {name}={value}"));
                 }
             }
