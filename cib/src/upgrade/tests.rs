@@ -263,6 +263,31 @@ fn old_options_and_parameters_of_resources() {
     );
 }
 
+/// Pacemaker 2.1.5 converts the option of a resource only if the resource has another outdated setting.
+#[test]
+fn a_failure_stickiness_of_minus_infinity_becomes_a_migration_threshold() {
+    let pair = |id: &str, name: &str, value: &str| {
+        format!(r#"<nvpair id="{id}" name="{name}" value="{value}"/>"#)
+    };
+    let set =
+        |id: &str, pairs: &str| format!(r#"<meta_attributes id="{id}">{pairs}</meta_attributes>"#);
+    let (once, thrice) =
+        (pair("p", "migration-threshold", "1"), pair("t", "migration-threshold", "3"));
+    for name in ["resource-failure-stickiness", "resource_failure_stickiness"] {
+        let old = pair("p", name, "-INFINITY");
+        check_primitive(&set("s", &old), &set("s", &once));
+        check_primitive(&set("s", &format!("{old}{thrice}")), &set("s", &thrice));
+    }
+    for name in ["default-resource-failure-stickiness", "default_resource_failure_stickiness"] {
+        let old = pair("p", name, "-INFINITY");
+        let old = format!(
+            r#"<crm_config><cluster_property_set id="s">{old}</cluster_property_set></crm_config>"#
+        );
+        let new = format!("<rsc_defaults>{}</rsc_defaults>", set("_2TO3_-rsc-defaults", &once));
+        check_upgrade(&configuration("pacemaker-1.2", &old), &configuration("pacemaker-3.9", &new));
+    }
+}
+
 /// Pacemaker keeps old role names in every place; both names are read everywhere.
 #[test]
 fn roles_get_their_new_names_wherever_one_can_stand() {

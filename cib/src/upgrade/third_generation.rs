@@ -187,13 +187,19 @@ fn cluster_options(configuration: &mut Element, references: &References) {
         };
         for mut pair in take_pairs(set, leaves) {
             emptied = true;
-            if let Fate::Default(section, name) =
-                fate_of_option(pair.get("name").unwrap_or_default())
-            {
-                Arc::make_mut(&mut pair).set("name", name);
-                let id = format!("_2TO3_{}", pair.id().unwrap_or_default());
-                defaults.push((section, set_like(set, id, vec![pair])));
-            }
+            let section = match fate_of_option(pair.get("name").unwrap_or_default()) {
+                Fate::Default(section, name) => {
+                    Arc::make_mut(&mut pair).set("name", name);
+                    section
+                }
+                _ if moves_at_first_failure(&pair, "default-resource-failure-stickiness") => {
+                    make_migration_threshold(Arc::make_mut(&mut pair));
+                    "rsc_defaults"
+                }
+                _ => continue,
+            };
+            let id = format!("_2TO3_{}", pair.id().unwrap_or_default());
+            defaults.push((section, set_like(set, id, vec![pair])));
         }
     }
     if emptied {
@@ -202,6 +208,18 @@ fn cluster_options(configuration: &mut Element, references: &References) {
     for (section, set) in defaults {
         add_default(configuration, section, set);
     }
+}
+
+/// Returns `true` if a pair sets a failure stickiness of this name, also with underscores, to `-INFINITY`. No other
+/// value has an equivalent today.
+fn moves_at_first_failure(pair: &Element, name: &str) -> bool {
+    pair.get("value") == Some("-INFINITY")
+        && pair.get("name").is_some_and(|own| own.replace('_', "-") == name)
+}
+
+fn make_migration_threshold(pair: &mut Element) {
+    pair.set("name", "migration-threshold");
+    pair.set("value", "1");
 }
 
 /// Adds a default, given as a set that holds only it, unless there is one with its name.
@@ -266,6 +284,7 @@ fn resource(primitive: &mut Element, references: &References) {
             });
         }
     }
+    failure_stickiness(primitive);
     for set in primitive.children_mut() {
         match set.name() {
             "meta_attributes" => meta_attributes(set),
@@ -358,12 +377,24 @@ fn meta_attributes(set: &mut Element) {
             pair.set("value", "Stopped");
         }
     }
-    take_pairs(set, |pair| {
-        matches!(
-            pair.get("name"),
-            Some("resource-failure-stickiness" | "resource_failure_stickiness")
-        )
-    });
+}
+
+/// Replaces `resource-failure-stickiness` by `migration-threshold`, unless the resource has one already.
+fn failure_stickiness(primitive: &mut Element) {
+    const NAME: &str = "resource-failure-stickiness";
+    let has_threshold = primitive
+        .children()
+        .filter(|set| is_plain(set))
+        .flat_map(Element::children)
+        .any(|pair| pair.get("name") == Some("migration-threshold"));
+    for set in primitive.children_mut().filter(|set| set.name() == "meta_attributes") {
+        if !has_threshold
+            && let Some(pair) = set.children_mut().find(|pair| moves_at_first_failure(pair, NAME))
+        {
+            make_migration_threshold(pair);
+        }
+        take_pairs(set, |pair| pair.get("name").is_some_and(|name| name.replace('_', "-") == NAME));
+    }
 }
 
 fn fence_parameters(set: &mut Element) {
