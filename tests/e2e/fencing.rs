@@ -385,8 +385,23 @@ fn people(world: &mut World) -> Told {
     world.online(0, 3)?;
     world.power.slow_down(Duration::from_millis(100))?;
     world.refuses(0, "pcs stonith fence nosuch", &["unable to fence 'nosuch'"])?;
+    // The history survives a restart of all nodes, and a node that misses the cleanup does not bring it back.
+    world.does(0, "pcs cluster stop --all")?;
+    world.does(0, "pcs cluster start --all --wait=60")?;
+    for node in 0..3 {
+        world.until_says(
+            node,
+            "pcs stonith history",
+            &["reboot of ser3 successful", "power on "],
+        )?;
+    }
+    world.does(2, "pcs cluster stop")?;
     world.does(0, "pcs stonith history cleanup")?;
-    world.until_says(2, "pcs stonith history", &["No fencing is remembered"])
+    world.does(2, "pcs cluster start --wait=60")?;
+    for node in [2, 1, 0] {
+        world.until_says(node, "pcs stonith history", &["No fencing is remembered"])?;
+    }
+    Ok(())
 }
 
 /// Stands for the agent of that name: notes on its host what that was given access to.

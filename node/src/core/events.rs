@@ -22,6 +22,11 @@ impl NodeCore {
         self.journal.recall(events);
     }
 
+    /// Takes the fencing history that this node kept on its disk.
+    pub fn recall_fencings(&mut self, archive: stonithd::core::Archive) {
+        self.fencer.recall(archive);
+    }
+
     /// Notes what happened, here and on the other members.
     pub(super) fn note(&mut self, entry: JournalEntry, out: &mut Vec<Output>) {
         let event = self.journal.note(self.settings.me, &entry);

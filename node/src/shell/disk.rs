@@ -131,6 +131,8 @@ pub(crate) enum Paper {
     View(u64),
     /// An event of the journal, as a line.
     Event(String),
+    /// The fencing history.
+    Fencings { path: PathBuf, archive: stonithd::core::Archive },
     /// An input of the scheduler.
     Input { severity: Severity, document: Arc<Element>, now: WallTime },
 }
@@ -290,6 +292,7 @@ impl Writer {
                     tracing::error!(%error, path = %path.display(), "could not be written");
                 }
             }
+            Paper::Fencings { path, archive } => super::fencing_file::write(&path, &archive),
             Paper::Event(line) => {
                 let added = self.events.add(&line);
                 if let (Err(error), false) = (&added, self.events_fail) {

@@ -80,7 +80,7 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
         warnings,
         noted: times(true),
         since: times(false),
-        fencings: core.fencer().records().into_iter().map(fencing).collect(),
+        fencings: core.fencer().records_with_archive().into_iter().map(fencing).collect(),
         executor_connected: daemon.executor_connected,
         leaving: core.is_leaving(),
         membership,

@@ -11,6 +11,7 @@ mod deleted_files;
 mod disk;
 mod executor_link;
 mod fence_agents;
+mod fencing_file;
 mod file_access;
 mod found;
 mod guests;

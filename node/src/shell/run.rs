@@ -25,6 +25,7 @@ use super::conf;
 use super::disk::{Batch, LogDone, Paper, PaperTrouble};
 use super::executor_link::ExecutorInput;
 use super::fence_agents::FenceAgents;
+use super::fencing_file::FencingFile;
 use super::heartbeats::{GroupInput, Heartbeats};
 use super::info;
 use super::liveness_checks::LivenessChecks;
@@ -80,6 +81,7 @@ pub(super) struct Daemon {
     pub(super) jobs: JoinSet<JobDone>,
     pub(super) papers: std::sync::mpsc::Sender<Paper>,
     pub(super) paper_trouble: PaperTrouble,
+    pub(super) fencing_file: FencingFile,
     pub(super) tool_inputs: mpsc::Receiver<ToolInput>,
     pub(super) plans: watch::Sender<Option<PlanRequest>>,
     pub(super) planned: mpsc::Receiver<(u64, Result<Plan, String>)>,
@@ -233,6 +235,9 @@ impl Daemon {
             self.peers.flush();
             if !self.heartbeats_suspended {
                 self.heartbeats.alive();
+            }
+            if let Some(paper) = self.fencing_file.update(self.core.fencer()) {
+                self.write(paper);
             }
             self.showing.note_log(self.core.log_progress());
             if self.showing.is_due(self.began.elapsed()) {

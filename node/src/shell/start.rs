@@ -42,6 +42,7 @@ use super::conf::{
 use super::disk::{DECISIONS, log_thread, paper_thread};
 use super::executor_link;
 use super::fence_agents::FenceAgents;
+use super::fencing_file::FencingFile;
 use super::found;
 use super::heartbeats::Heartbeats;
 use super::liveness_checks::LivenessChecks;
@@ -289,6 +290,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         Ok(events) => core.recall_events(events),
         Err(error) => tracing::warn!(%error, "the events that were kept cannot be read"),
     }
+    let fencing_file = FencingFile::open(&paths.events_dir(), &mut core);
 
     let (log_done_sender, log_done) = mpsc::unbounded_channel();
     let cannot = |what: &str, e: &io::Error| fatal(format!("cannot start {what}: {e}"));
@@ -347,6 +349,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         jobs: JoinSet::new(),
         papers: papers.sender,
         paper_trouble: papers.trouble,
+        fencing_file,
         tool_inputs,
         plans,
         planned,

@@ -7,6 +7,7 @@ use cib::Element;
 use model::{Incarnation, Monotonic, NodeId, View};
 use pengine::FenceDevice;
 
+use super::archive::Archive;
 use super::catalog::Catalog;
 use super::clients::Clients;
 use super::cluster::Cluster;
@@ -149,14 +150,36 @@ impl Fencer {
         }
     }
 
-    /// Returns the fencings for display, the oldest first. The `on` steps of a reboot appear only if they failed.
+    /// Returns the fencings since the members have been running, the oldest first. The `on` steps of a reboot appear
+    /// only if they failed.
     pub fn records(&self) -> Vec<&Record> {
-        let is_shown = |record: &&Record| {
-            record.completes.is_none() || matches!(record.state, State::Failed(_))
-        };
-        let mut all: Vec<&Record> = self.context.history.all().filter(is_shown).collect();
-        all.sort_by_key(|record| record.began);
-        all
+        displayed(self.context.history.all())
+    }
+
+    /// Returns the fencings for display: [`Self::records`] and the archived ones.
+    pub fn records_with_archive(&self) -> Vec<&Record> {
+        let history = &self.context.history;
+        let is_current =
+            |old: &Record| history.get(old.id).is_some_and(|new| new.began == old.began);
+        let archived = history.archive().records().iter().filter(|old| !is_current(old));
+        displayed(archived.chain(history.all()))
+    }
+
+    /// Returns all ended fencings, for the caller to store.
+    pub fn archive(&self) -> Archive {
+        let mut archive = self.context.history.archive().clone();
+        archive.extend(self.context.history.all().cloned());
+        archive
+    }
+
+    /// Returns a number that grows when [`Self::archive`] may have changed.
+    pub fn archive_revision(&self) -> u64 {
+        self.context.history.revision()
+    }
+
+    /// Takes the archive that an earlier node daemon has stored.
+    pub fn recall(&mut self, archive: Archive) {
+        self.context.history.merge_archive(archive);
     }
 
     /// Returns the targets that any member is fencing. An agent may switch them off at any moment, whatever boot they
@@ -315,6 +338,7 @@ impl Fencer {
                 }
             }
             Message::Forget { target } => self.forget(target.as_deref(), out),
+            Message::Archive(archive) => self.recall(archive),
         }
     }
 
@@ -324,6 +348,10 @@ impl Fencer {
         let records: Vec<Record> = self.context.history.all().cloned().collect();
         if !records.is_empty() {
             out.send(node, Message::Records(records));
+        }
+        let archive = self.context.history.archive();
+        if !archive.is_empty() {
+            out.send(node, Message::Archive(archive.clone()));
         }
         let guards = self.context.self_fencing.all();
         if !guards.is_empty() {
@@ -346,4 +374,13 @@ impl Fencer {
     pub(super) fn view(&self) -> &View {
         self.context.cluster.view()
     }
+}
+
+/// Sorts records by age, and leaves out the `on` steps of a reboot that did not fail.
+fn displayed<'a>(records: impl Iterator<Item = &'a Record>) -> Vec<&'a Record> {
+    let is_shown =
+        |record: &&Record| record.completes.is_none() || matches!(record.state, State::Failed(_));
+    let mut all: Vec<&Record> = records.filter(is_shown).collect();
+    all.sort_by_key(|record| record.began);
+    all
 }

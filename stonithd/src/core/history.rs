@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::{BootId, NodeId, WallTime};
 use serde::{Deserialize, Serialize};
 
+use super::archive::Archive;
 use super::request::{FencingId, Request, Target};
 
 /// Fencings that are remembered after their end.
-const RECORDS_MAX: usize = 500;
+pub(super) const RECORDS_MAX: usize = 500;
 
 /// How often each boot got resources again after it was confirmed off, as the log has it.
 ///
@@ -132,6 +133,9 @@ pub(super) struct History {
     readmissions: Readmissions,
     /// The proofs that were lifted only because their targets have returned. These are still without their storage.
     returned: BTreeSet<FencingId>,
+    archive: Archive,
+    /// Counts the changes of the archive and of ended records.
+    revision: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -144,6 +148,20 @@ struct Known {
 impl History {
     pub(super) fn all(&self) -> impl Iterator<Item = &Record> {
         self.records.values().map(|known| &known.record)
+    }
+
+    pub(super) fn archive(&self) -> &Archive {
+        &self.archive
+    }
+
+    pub(super) fn revision(&self) -> u64 {
+        self.revision
+    }
+
+    pub(super) fn merge_archive(&mut self, archive: Archive) {
+        let before = self.archive.clone();
+        self.archive.merge(archive);
+        self.revision += u64::from(self.archive != before);
     }
 
     pub(super) fn get(&self, id: FencingId) -> Option<&Record> {
@@ -197,6 +215,7 @@ impl History {
     /// a coordinator that was lost may be back and at work.
     pub(super) fn take(&mut self, record: Record, first_hand: bool) -> bool {
         if let Some(known) = self.records.get_mut(&record.id) {
+            self.revision += u64::from(record.refuted && !known.record.refuted);
             known.record.refuted |= record.refuted;
             known.record.lifted |= record.lifted;
         }
@@ -211,6 +230,7 @@ impl History {
         }
         let ends = record.has_ended() && (is_done || !had_ended);
         if record.has_ended() {
+            self.revision += 1;
             self.open.remove(&record.id);
         } else {
             self.open.insert(record.id);
@@ -237,6 +257,7 @@ impl History {
     pub(super) fn refute(&mut self, id: FencingId) -> Option<&Record> {
         let record = &mut self.records.get_mut(&id)?.record;
         record.refuted = true;
+        self.revision += 1;
         Some(record)
     }
 
@@ -272,6 +293,8 @@ impl History {
 
     /// Forgets those that ended, of one target or of all.
     pub(super) fn forget(&mut self, target: Option<&str>) {
+        self.archive.delete(target, self.records.values().map(|known| &known.record));
+        self.revision += 1;
         self.records.retain(|_, Known { record, .. }| {
             !record.has_ended() || target.is_some_and(|name| record.request.target.name != name)
         });

@@ -7,6 +7,7 @@ use cib::Element;
 use model::{Monotonic, NodeId, NodeName, View, WallTime};
 use serde::{Deserialize, Serialize};
 
+use super::archive::Archive;
 use super::device::AgentTraits;
 use super::history::{Readmissions, Record};
 use super::offers::Offers;
@@ -147,6 +148,8 @@ pub enum Message {
     Forget { target: Option<String> },
     /// The cluster wants a fencing of yours no more.
     Needless { fencing: FencingId },
+    /// The fencings from before a restart, for display.
+    Archive(Archive),
 }
 
 /// One use of a device.

@@ -19,6 +19,7 @@
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
+mod archive;
 mod catalog;
 mod clients;
 mod cluster;
@@ -45,6 +46,7 @@ mod tests;
 pub mod topology;
 mod trusted_watchdogs;
 
+pub use archive::Archive;
 pub use faults::faults;
 pub use fencer::Fencer;
 pub use history::{Readmissions, Record, State};

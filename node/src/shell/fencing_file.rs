@@ -1,0 +1,48 @@
+//! The file in which the fencing history survives a restart of all nodes.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use exec::files::{self, Keeping};
+use stonithd::core::{Archive, Fencer};
+
+use crate::core::NodeCore;
+
+use super::disk::Paper;
+
+/// The file, and the revision of the history that it has.
+#[derive(Debug)]
+pub(super) struct FencingFile {
+    path: PathBuf,
+    revision: u64,
+}
+
+impl FencingFile {
+    /// Gives the stored history to the core. A damaged file costs only the history.
+    pub(super) fn open(events_dir: &Path, core: &mut NodeCore) -> Self {
+        let path = events_dir.join("fencings.json");
+        match std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)) {
+            Ok(archive) => core.recall_fencings(archive),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            Err(error) => {
+                tracing::warn!(%error, path = %path.display(), "cannot read the fencing history")
+            }
+        }
+        Self { path, revision: core.fencer().archive_revision() }
+    }
+
+    /// Returns the new content for the writer's thread if the history has changed since the last call.
+    pub(super) fn update(&mut self, fencer: &Fencer) -> Option<Paper> {
+        let revision = fencer.archive_revision();
+        (std::mem::replace(&mut self.revision, revision) != revision)
+            .then(|| Paper::Fencings { path: self.path.clone(), archive: fencer.archive() })
+    }
+}
+
+/// Replaces the file.
+pub(super) fn write(path: &Path, archive: &Archive) {
+    let bytes = serde_json::to_vec(archive).map_err(io::Error::from);
+    if let Err(error) = bytes.and_then(|bytes| files::replace(path, &bytes, Keeping::SECRET)) {
+        tracing::warn!(%error, path = %path.display(), "cannot save the fencing history");
+    }
+}

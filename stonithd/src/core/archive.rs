@@ -1,0 +1,77 @@
+//! Fencings from before a restart of the node daemons.
+//!
+//! They are only displayed. No decision reads them, so an outdated copy on a disk cannot count as a proof.
+
+use std::collections::BTreeMap;
+
+use model::WallTime;
+use serde::{Deserialize, Serialize};
+
+use super::history::{RECORDS_MAX, Record, State};
+
+/// Ended fencings, as a node stores them and as members exchange them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Archive {
+    /// The oldest first.
+    records: Vec<Record>,
+    /// For each target, the end of the newest fencing that an operator has deleted. A node that was off at that time
+    /// must not bring older ones back. The empty name stands for all targets.
+    deleted_until: BTreeMap<String, WallTime>,
+}
+
+impl Archive {
+    pub(super) fn is_empty(&self) -> bool {
+        self.records.is_empty() && self.deleted_until.is_empty()
+    }
+
+    pub(super) fn records(&self) -> &[Record] {
+        &self.records
+    }
+
+    /// Adds the records and deletions of another archive.
+    pub(super) fn merge(&mut self, other: Self) {
+        for (target, until) in other.deleted_until {
+            self.note_deletion(target, until);
+        }
+        self.extend(other.records);
+    }
+
+    /// Adds the records that have ended and were not deleted.
+    pub(super) fn extend(&mut self, records: impl IntoIterator<Item = Record>) {
+        let mut all = std::mem::take(&mut self.records);
+        all.extend(records);
+        all.retain(|record| record.has_ended() && !self.is_deleted(record));
+        // Of two copies, the one with the later verdict stays.
+        all.sort_by_key(|record| {
+            (record.began, record.id, !record.refuted, record.state != State::Done)
+        });
+        all.dedup_by_key(|record| (record.began, record.id));
+        self.records = all.split_off(all.len().saturating_sub(RECORDS_MAX));
+    }
+
+    /// Deletes the fencings of one target or of all. `current` are the records that the fencer deletes with them.
+    pub(super) fn delete<'a>(
+        &mut self,
+        target: Option<&str>,
+        current: impl Iterator<Item = &'a Record>,
+    ) {
+        let end = |record: &Record| {
+            record.ended.filter(|_| target.is_none_or(|name| record.request.target.name == name))
+        };
+        let newest = self.records.iter().filter_map(end).max().max(current.filter_map(end).max());
+        if let Some(until) = newest {
+            self.note_deletion(target.unwrap_or_default().to_owned(), until);
+            self.extend([]);
+        }
+    }
+
+    fn note_deletion(&mut self, target: String, until: WallTime) {
+        let known = self.deleted_until.entry(target).or_insert(until);
+        *known = until.max(*known);
+    }
+
+    fn is_deleted(&self, record: &Record) -> bool {
+        let until = |target: &str| self.deleted_until.get(target).copied();
+        record.ended <= until("").max(until(&record.request.target.name))
+    }
+}
