@@ -1,5 +1,7 @@
 //! Executes a transition graph on paper: results go into the document's status section.
 
+mod histories;
+
 use std::collections::BTreeMap;
 
 use crate::core::graph::{ActionKind, GraphAction, TransitionGraph};
@@ -8,6 +10,8 @@ use crate::core::task::Task;
 use cib::Element;
 use model::{AgentAction, WallTime};
 use pengine::status::{ResourceKind, ResourceStatus, Status};
+
+use histories::Histories;
 
 /// A result to make up: `RESOURCE_TASK_INTERVAL@NODE=RC`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -158,8 +162,9 @@ pub fn execute(
     let mut runner = Runner::new(graph);
     let mut steps = Vec::new();
     let mut failed = false;
+    let mut histories = Histories::default();
     runner.fire_all(&Limits::default(), |action| {
-        let (lines, done) = act(action, document, failures, known, now);
+        let (lines, done) = act(action, document, &mut histories, failures, known, now);
         steps.extend(lines);
         failed |= !done;
         if done { Began::Done } else { Began::FailedLast }
@@ -171,6 +176,7 @@ pub fn execute(
 fn act(
     action: &GraphAction,
     document: &mut Element,
+    histories: &mut Histories,
     failures: &[Spec],
     known: &Known,
     now: i64,
@@ -185,6 +191,7 @@ fn act(
             let how = action.meta("stonith_action").unwrap_or("reboot").to_owned();
             if how != "on" {
                 fence(document, node, action.node_uuid.as_deref());
+                histories.forget(node);
             }
             (vec![Step::Fencing { node: node.to_owned(), how }], true)
         }
@@ -196,7 +203,7 @@ fn act(
             };
             (vec![step], true)
         }
-        ActionKind::Resource => operation(action, document, failures, known, now),
+        ActionKind::Resource => operation(action, document, histories, failures, known, now),
     }
 }
 
@@ -213,6 +220,7 @@ fn resource_name(action: &GraphAction, known: &Known) -> String {
 fn operation(
     action: &GraphAction,
     document: &mut Element,
+    histories: &mut Histories,
     failures: &[Spec],
     known: &Known,
     now: i64,
@@ -243,7 +251,8 @@ fn operation(
     let rc = spec.map_or(target, |spec| spec.rc);
     let done = rc == target;
     // its history is there before its failure is counted
-    let history = lrm_resource(document, action, &resource).id().unwrap_or(&resource).to_owned();
+    let history = histories.find(document, action, &resource).element;
+    let history = history.id().unwrap_or(&resource).to_owned();
     if spec.is_some() {
         steps.push(Step::Pretended { action: action.id.0, rc });
     }
@@ -253,7 +262,7 @@ fn operation(
     }
     let recorded =
         OperationResult { rc, failed: !done, reason: "User-injected result", now, digest: true };
-    record(document, action, &resource, &recorded);
+    record(histories.find(document, action, &resource), action, &recorded);
     // what was asked to fail ends the transition, even with the result that is right
     (steps, spec.is_none())
 }
@@ -282,46 +291,11 @@ pub fn node_state<'a>(document: &'a mut Element, name: &str, id: Option<&str>) -
     }
 }
 
-fn lrm_resource<'a>(
-    document: &'a mut Element,
-    action: &GraphAction,
-    resource: &str,
-) -> &'a mut Element {
-    let node = action.node.as_deref().unwrap_or_default();
-    let uuid = action.node_uuid.clone();
-    let state = node_state(document, node, uuid.as_deref());
-    let lrm = state.child_or_insert("lrm");
-    if lrm.get("id").is_none() {
-        lrm.set("id", uuid.unwrap_or_else(|| node.to_owned()));
-    }
-    let resources = lrm.child_or_insert("lrm_resources");
-    let plain = action.resource.as_ref().map_or(resource, |r| r.id.as_str());
-    // a history that is there goes on under its name
-    let is_there = |name: &str| resources.children().any(|r| r.id() == Some(name));
-    let name = if is_there(resource) { resource } else { plain };
-    if !is_there(name) {
-        let mut element = Element::new("lrm_resource").with("id", name);
-        if let Some(r) = &action.resource {
-            element.set("class", r.class.as_str());
-            if let Some(provider) = &r.provider {
-                element.set("provider", provider.as_str());
-            }
-            element.set("type", r.kind.as_str());
-        }
-        resources.push(element);
-    }
-    let found = resources.children_mut().find(|r| r.id() == Some(name));
-    match found {
-        Some(found) => found,
-        None => unreachable!("the entry was made above"),
-    }
-}
-
-fn record(document: &mut Element, action: &GraphAction, resource: &str, result: &OperationResult) {
-    let name = lrm_resource(document, action, resource).id().unwrap_or(resource).to_owned();
+fn record(history: histories::History<'_>, action: &GraphAction, result: &OperationResult) {
+    let call_id = history.next_call();
+    let element = history.element;
+    let name = element.id().unwrap_or_default().to_owned();
     let node = action.node.clone().unwrap_or_default();
-    let call_id = next_call(document, &node, &name);
-    let element = lrm_resource(document, action, resource);
     let interval = action.interval_ms();
     // a reload leaves the resource as a start would
     let task = match &action.task {
@@ -383,22 +357,6 @@ fn record(document: &mut Element, action: &GraphAction, resource: &str, result: 
             }
         }
     }
-}
-
-/// The call number of a new result: higher than all in the resource's history. A history that is
-/// there twice counts as none.
-fn next_call(document: &Element, node: &str, history: &str) -> i64 {
-    let histories: Vec<&Element> = document
-        .child("status")
-        .into_iter()
-        .flat_map(Element::children)
-        .filter(|state| state.get("uname") == Some(node))
-        .flat_map(Element::descendants)
-        .filter(|element| element.name() == "lrm_resource" && element.id() == Some(history))
-        .collect();
-    let [history] = histories.as_slice() else { return 1 };
-    let calls = history.children().filter_map(|op| op.get("call-id")?.parse::<i64>().ok());
-    calls.max().unwrap_or(0).max(0) + 1
 }
 
 /// A fenced node is down, and what it ran is gone.
@@ -486,7 +444,7 @@ pub fn inject(document: &mut Element, spec: &Spec, known: &Known) -> Result<Vec<
         now,
         digest: false,
     };
-    record(document, &action, &spec.resource, &result);
+    record(Histories::default().find(document, &action, &spec.resource), &action, &result);
     Ok(steps)
 }
 

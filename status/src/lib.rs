@@ -34,4 +34,5 @@ pub mod status_text;
 pub mod status_xml;
 pub mod summary;
 pub mod summary_text;
+pub mod typed_time;
 pub mod verdict;

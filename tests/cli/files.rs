@@ -164,8 +164,8 @@ fn certificates_tokens_and_arbiters_need_what_they_name() {
         "Error: 'disk' is not a valid model value, use 'net'\nexit 1\n"
     );
     assert!(
-        home.host("cluster report now --from yesterday")
-            .starts_with("Error: 'yesterday' is not a valid time")
+        home.host("cluster report now --from soon")
+            .starts_with("Error: 'soon' is not a valid time")
     );
     assert!(home.host("cluster report").contains("Error: give one name for the report"));
     assert_eq!(

@@ -418,3 +418,43 @@ fn in_xml_a_clone_without_a_wish_of_its_own_has_that_of_its_instances() {
     assert!(line.contains(r#"disabled="false""#), "{line}");
     assert!(line.contains(r#"target_role="Stopped""#), "{line}");
 }
+
+/// Returns `STOPPED` with this many resources.
+fn many(count: usize) -> String {
+    let resource = |id: String| {
+        format!(r#"<primitive id="{id}" class="ocf" provider="pacemaker" type="Dummy"/>"#)
+    };
+    let all: String = (0..count).map(|number| resource(format!("r{number}"))).collect();
+    STOPPED.replace(&resource("a".to_owned()), &all)
+}
+
+#[test]
+fn a_simulation_that_cannot_fit_into_memory_is_refused_with_the_limit() {
+    let home = Home::new();
+    let line = format!("ulimit -v 400000; {} crm_simulate -x cib.xml -S", crate::program::path());
+    home.put(&many(80_000));
+    let told = home.shell(&line);
+    assert!(told.starts_with("crm_simulate: 80000 resources need about "), "{told:.300}");
+    assert!(told.ends_with("but the limit of this process (ulimit -v) is 390 MB\n"), "{told:.300}");
+    home.put(&many(3_000));
+    assert_eq!(home.shell(&line).matches("Started alder").count(), 3_000);
+}
+
+#[test]
+fn the_time_may_be_an_age() {
+    let told = stopped().tool("crm_simulate -x cib.xml -R -t 2h", &[]);
+    assert!(told.starts_with("Setting effective cluster time: 2h\n"), "{told}");
+}
+
+#[test]
+fn a_colocation_of_two_tags_is_reported_as_ignored() {
+    let home = Home::new();
+    let constraint = r#"<constraints><rsc_colocation id="c" rsc="t" with-rsc="u" score="5"/></constraints>
+        <tags><tag id="t"><obj_ref id="r0"/></tag><tag id="u"><obj_ref id="r1"/></tag></tags>"#;
+    home.put(&many(2).replace("<constraints/>", constraint));
+    let told = home.tool("crm_verify -V -x cib.xml", &[]);
+    assert!(
+        told.contains("is ignored, because two templates or tags cannot be colocated"),
+        "{told}"
+    );
+}

@@ -123,14 +123,11 @@ fn archive_of(destination: &Path) -> PathBuf {
     name.into()
 }
 
-/// Completes a time: one without a day is today's, a day alone begins at midnight.
+/// Gives a time of day the date of today. `pcs cluster report` reads all other forms.
 fn time(text: &str, today: &str) -> String {
     let text = text.trim();
-    match (text.contains('-'), text.contains(':')) {
-        (false, true) => format!("{today} {text}"),
-        (true, false) => format!("{text} 00:00:00"),
-        _ => text.to_owned(),
-    }
+    let is_time_of_day = text.split_once(':').is_some_and(|(hour, _)| hour.parse::<u8>().is_ok());
+    if is_time_of_day { format!("{today} {text}") } else { text.to_owned() }
 }
 
 /// Makes a directory of an archive.
@@ -164,7 +161,7 @@ const USAGE: &str = "\
 crm_report - everything that is needed to understand what happened, of all nodes, in one archive
 Usage: crm_report --from TIME [options] [DEST]
 
- -f, --from=TIME          From when: \"YYYY-M-D H:M:S\", a day, or a time of today
+ -f, --from=TIME          From when: \"YYYY-M-D H:M:S\", a day, a time of today, or an age (2h)
  -t, --to=TIME            Until when (now)
  -S, --single-node        Only of this node
  -d, --as-directory       Leave a directory DEST instead of the archive DEST.tar.bz2
@@ -187,7 +184,9 @@ mod tests {
     fn times_are_completed() {
         for (text, whole) in [
             ("2011-12-14 13:05:00", "2011-12-14 13:05:00"),
-            ("2011-12-14", "2011-12-14 00:00:00"),
+            ("2011-12-14", "2011-12-14"),
+            ("-2h", "-2h"),
+            ("yesterday 13:05", "yesterday 13:05"),
             ("13:05:00", "2026-11-21 13:05:00"),
         ] {
             assert_eq!(time(text, "2026-11-21"), whole);

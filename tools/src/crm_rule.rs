@@ -53,7 +53,7 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     let present = clock::here();
     let now = match options.value("date") {
         None => present,
-        Some(text) => Moment::parse(text, present)
+        Some(text) => status::typed_time::moment(text, present)
             .ok_or_else(|| fail(ExitCode::DataErr, format!("Invalid date specified: '{text}'")))?,
     };
     let document = document(&options)?;

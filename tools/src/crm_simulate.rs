@@ -8,14 +8,14 @@ use crmd::core::graph::TransitionGraph;
 use crmd::simulation;
 use model::calendar::{Moment, Style};
 use model::{ExitCode, WallTime};
-use status::clock;
+use status::{clock, typed_time};
 
 use client::cib_source::{self, CibSource};
 
 use super::answer::{Answer, VERSION, xml_input};
 use super::options::{Options, Spec, Takes};
 use super::simulate_events::{self, inject, specs};
-use super::{frame, simulate_profile, simulate_xml};
+use super::{frame, simulate_memory, simulate_profile, simulate_xml};
 
 const SPECS: [Spec; 38] = [
     ('h', "help", Takes::Nothing),
@@ -80,7 +80,7 @@ Events:
   -f, --node-fail=NODE        Lose a node
   -i, --op-inject=OPSPEC      Put an operation's result into the status first
   -F, --op-fail=OPSPEC        As --simulate, but let an operation fail
-  -t, --set-datetime=TIME     Pretend it is this time (ISO 8601)
+  -t, --set-datetime=TIME     Pretend it is this time (ISO 8601, or an age such as 2h)
   -q, --quorum=BOOLEAN        Pretend to have a quorum or not
   -w, --watchdog=BOOLEAN      Pretend to have a watchdog or not
   -g, -r, -b, -e TICKET       Grant, revoke, suspend or activate a ticket
@@ -189,8 +189,8 @@ const STORED: [&str; 4] = ["save-input", "save-output", "save-graph", "save-dotf
 fn scheduler(options: &Options) -> Result<(WallTime, pengine::Options), Failure> {
     let here = clock::here();
     let given = match options.value("set-datetime") {
-        Some(text) => Some(Moment::parse(text, here).ok_or_else(|| {
-            (ExitCode::Usage, format!("`{text}` is no time in ISO 8601, like 2026-11-21T04:30"))
+        Some(text) => Some(typed_time::moment(text, here).ok_or_else(|| {
+            (ExitCode::Usage, format!("`{text}` is no time; use {}", typed_time::EXAMPLES))
         })?),
         None => None,
     };
@@ -240,6 +240,15 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
     }
     // the process ends when all is said: taking a large document apart takes as long as a plan
     let mut document = ManuallyDrop::new(input(options)?);
+    let simulate =
+        ["simulate", "in-place", "op-fail"].iter().any(|operation| options.has(operation));
+    let plans = simulate
+        || ["run", "show-scores", "show-utilization", "save-graph", "save-dotfile"]
+            .iter()
+            .any(|name| options.has(name));
+    if plans {
+        simulate_memory::check(&document, simulate).map_err(|text| (ExitCode::Error, text))?;
+    }
     let scheduler = local(scheduler, &document);
     let mut warnings = String::new();
     if document.get("validate-with") == Some("none") {
@@ -279,12 +288,6 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
     if let Some(path) = options.value("save-input") {
         said.store(path, &document.to_xml())?;
     }
-    let simulate =
-        ["simulate", "in-place", "op-fail"].iter().any(|operation| options.has(operation));
-    let plans = simulate
-        || ["run", "show-scores", "show-utilization", "save-graph", "save-dotfile"]
-            .iter()
-            .any(|name| options.has(name));
     if !plans {
         if let Some(path) = options.value("save-output") {
             said.store(path, &document.to_xml())?;
@@ -295,7 +298,8 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
         said.text.push('\n');
     }
     let mut code = None;
-    let plan = ManuallyDrop::new(plan(&document, now, &scheduler, options, simulate, &mut said)?);
+    let mut plan =
+        ManuallyDrop::new(plan(&document, now, &scheduler, options, simulate, &mut said)?);
     let (scores, utilization) = (options.has("show-scores"), options.has("show-utilization"));
     if scores || utilization {
         let lines = listing(&plan);
@@ -326,9 +330,11 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
     if let Some(path) = options.value("save-dotfile") {
         said.store(path, &plan.dot)?;
     }
-    if let Some(graph) = &plan.graph {
-        let graph = TransitionGraph::from_xml(graph)
+    if let Some(tree) = plan.graph.take() {
+        let graph = TransitionGraph::from_xml(&tree)
             .map_err(|error| (ExitCode::Software, error.to_string()))?;
+        // the results reuse its memory
+        drop(tree);
         let failures = specs(options, "op-fail")?;
         let known = simulation::known(&pengine::status::read(&document, now, &scheduler));
         let outcome = simulation::execute(graph, &mut document, &failures, &known);

@@ -47,6 +47,7 @@ mod resource_queries;
 mod resource_relations;
 mod resource_usage;
 mod simulate_events;
+mod simulate_memory;
 mod simulate_profile;
 mod simulate_xml;
 mod stonith_admin;

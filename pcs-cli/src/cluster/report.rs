@@ -10,10 +10,10 @@ use base64::engine::general_purpose::STANDARD;
 use cib::Element;
 use cib::secrets::Masking;
 use exec::secrets::Secrets;
-use jiff::civil::{DateTime, Time};
 use jiff::{Timestamp, ToSpan as _};
 use model::secret::{MASK, Scrubber};
 use pcs::cluster::protocol::Request;
+use status::typed_time;
 
 use crate::cluster::named;
 use crate::config::{self, checkpoint};
@@ -46,29 +46,12 @@ impl Span {
     }
 }
 
-/// Reads `YYYY-M-D H:M:S` in this host's time, a moment as RFC 3339, what `pcs status` prints, or the time of day
-/// that was last.
+/// Reads the value of an option that takes a time.
 pub(crate) fn moment(text: &str) -> Cli<Timestamp> {
-    if let Ok(moment) = text.parse::<Timestamp>() {
-        return Ok(moment);
+    match typed_time::parse(text) {
+        Some(time) => Ok(time),
+        None => fail(format!("'{text}' is not a valid time, use {}", typed_time::EXAMPLES)),
     }
-    let forms = ["%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M", "%a %b %d %H:%M:%S %Y"];
-    let civil = forms.iter().find_map(|form| DateTime::strptime(form, text).ok());
-    match civil
-        .or_else(|| last(text))
-        .and_then(|civil| civil.to_zoned(::status::clock::zone().clone()).ok())
-    {
-        Some(moment) => Ok(moment.timestamp()),
-        None => fail(format!("'{text}' is not a valid time, use \"YYYY-M-D H:M:S\"")),
-    }
-}
-
-/// Finds when it was last this time of day.
-fn last(text: &str) -> Option<DateTime> {
-    let time = ["%H:%M:%S", "%H:%M"].iter().find_map(|form| Time::strptime(form, text).ok())?;
-    let now = Timestamp::now().to_zoned(::status::clock::zone().clone()).datetime();
-    let today = now.date().to_datetime(time);
-    if today <= now { Some(today) } else { today.checked_sub(1.day()).ok() }
 }
 
 /// `pcs cluster report [--from T [--to T]] DEST`
@@ -363,16 +346,5 @@ mod tests {
         let span = Span { from: at("2026-01-02T00:00:00Z"), to: at("2026-01-03T00:00:00Z") };
         let log = "2026-01-01T10:00:00Z INFO a\n2026-01-02T10:00:00.5Z INFO b\n  more\n2026-01-04T10:00:00Z c\n";
         assert_eq!(within(log, span), "2026-01-02T10:00:00.5Z INFO b\n  more\n");
-    }
-
-    #[test]
-    fn times_are_read_as_people_write_them() {
-        assert!(moment("2026-1-2 3:4:5").is_ok() && moment("2026-01-02T03:04:05Z").is_ok());
-        assert!(moment("yesterday").is_err());
-        // as the tools print it
-        assert_eq!(moment("Fri Jan  2 03:04:05 2026").ok(), moment("2026-01-02 03:04:05").ok());
-        let last = moment("03:04").map_or(Timestamp::MIN, |last| last);
-        let now = Timestamp::now();
-        assert!(last <= now && now.as_second() - last.as_second() <= 25 * 3_600, "{last}");
     }
 }
