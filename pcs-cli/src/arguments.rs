@@ -130,7 +130,7 @@ pub(crate) enum NoArguments {
 /// Says whether a word that begins with a dash is a score or a number.
 fn is_number(word: &str) -> bool {
     let rest = &word[1..];
-    rest == "INFINITY" || rest.starts_with(|c: char| c.is_ascii_digit())
+    rest.eq_ignore_ascii_case("INFINITY") || rest.starts_with(|c: char| c.is_ascii_digit())
 }
 
 impl Arguments {
@@ -305,6 +305,7 @@ mod tests {
     #[test]
     fn a_negative_score_is_a_word() {
         assert_eq!(parse("a -INFINITY -5").unwrap().words, ["a", "-INFINITY", "-5"]);
+        assert_eq!(parse("a -inFIniTY").unwrap().words, ["a", "-inFIniTY"]);
     }
 
     #[test]

@@ -57,8 +57,12 @@ pub fn addresses(cib: &Element) -> Vec<String> {
 
 /// Reports that the name or the address of a guest node that is to be belongs to another one.
 pub(crate) fn check_free(env: &mut Environment<'_>, name: Option<&str>, address: Option<&str>) {
-    let is_taken =
-        |name: &&str| ids::exists(&env.cib, name) || names(&env.cib).iter().any(|n| n == name);
+    // A guest node without an address is reached under its name.
+    let is_address =
+        |name: &str| address.is_none() && addresses(&env.cib).iter().any(|a| a == name);
+    let is_taken = |name: &&str| {
+        ids::exists(&env.cib, name) || names(&env.cib).iter().any(|n| n == name) || is_address(name)
+    };
     let name = name.filter(is_taken).map(str::to_owned);
     let address = address.filter(|address| addresses(&env.cib).iter().any(|a| a == address));
     if let Some(name) = name {

@@ -285,3 +285,20 @@ fn a_name_is_a_nodes_and_an_address_another_matter() {
     let told = home.pcs("cluster node add-guest 10.0.0.77 B remote-addr=10.0.0.78");
     assert!(!told.contains("Error"), "{told}");
 }
+
+#[test]
+fn the_server_of_a_remote_node_is_no_name_for_a_guest() {
+    let home = home();
+    home.pcs("resource create far ocf:pacemaker:remote server=far.example --force");
+    for line in [
+        "resource meta B remote-node=far.example --force",
+        "resource update B meta remote-node=far.example --force",
+        "resource create G ocf:test:Address ip=10.0.0.9 meta remote-node=far.example --force",
+    ] {
+        let told = home.pcs(line);
+        assert!(
+            told.contains("Error: Cannot set name of the guest node to 'far.example'"),
+            "{line}: {told}"
+        );
+    }
+}

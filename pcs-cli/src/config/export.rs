@@ -27,7 +27,7 @@ const AREAS: [(Area, &[&str]); 12] = [
     (defaults::resources, &["config"]),
     (defaults::operations, &["config"]),
     (node::run, &["attribute"]),
-    (node::run, &["utilization"]),
+    (node::export_utilization, &[]),
     (stonith, &[]),
     (stonith::level::run, &["config"]),
     (resources, &[]),
