@@ -32,6 +32,7 @@ mod history;
 mod hosts_steps;
 mod imported;
 mod isolation;
+mod keepalived;
 mod keeping;
 mod large;
 mod moving;
@@ -97,6 +98,7 @@ fn stories() -> Vec<Story> {
         own_agents::STORIES,
         balancer::STORIES,
         imported::STORIES,
+        keepalived::stories(),
         shared_disk::STORIES,
         watchdog::STORIES,
         partition::STORIES,
@@ -138,6 +140,9 @@ fn main() -> ExitCode {
             .and_then(|()| steps::check_complete(&tables, absent))
             .map_err(|trouble| Failed::from(trouble.0))
     });
+    let documented = Trial::test("differences_from_keepalived_are_documented", || {
+        keepalived::check_documentation().map_err(|trouble| Failed::from(trouble.0))
+    });
     let trials = stories()
         .into_iter()
         .map(|story| {
@@ -147,6 +152,7 @@ fn main() -> ExitCode {
                     .or_else(|| clients::missing(name))
                     .or_else(|| alerts::missing(name))
                     .or_else(|| imported::missing(name))
+                    .or_else(|| keepalived::missing(name))
                     .or_else(|| own_agents::missing(name))
                     .or_else(|| moving::missing(name))
             };
@@ -159,7 +165,7 @@ fn main() -> ExitCode {
                 None => enter(name).map(|()| Completion::Completed),
             })
         })
-        .chain([check, complete])
+        .chain([check, complete, documented])
         .collect();
     libtest_mimic::run(&arguments, trials).exit_code()
 }

@@ -7,7 +7,8 @@ use clap::{Args, Parser, Subcommand};
 use lab::LabError;
 use lab::face::{complain, own_arguments, run_in_lab};
 use trials::kernels::{
-    balancer, keepalived, make_system, missing, package, power, services, storage, watchdog,
+    balancer, imported_servers, keepalived, make_system, missing, package, power, services,
+    storage, watchdog,
 };
 
 /// Tries on hosts with kernels of their own what namespaces cannot show. Needs root.
@@ -24,6 +25,8 @@ enum Command {
 enum Story {
     /// A director with the kernel's own balancer, IPVS, and its real servers
     Balancer(Hosts),
+    /// Imported virtual servers send requests to the same real servers as keepalived
+    ImportedServers(Hosts),
     /// The cost of a request and the loss of a server, beside keepalived
     Keepalived(Hosts),
     /// A cluster by docs/install.md, an upgrade, a loss of power, removal
@@ -85,6 +88,7 @@ fn main() -> ExitCode {
 fn run(story: Story) -> Result<(), LabError> {
     match story {
         Story::Balancer(hosts) => balancer::tell(&hosts.directory, &hosts.package),
+        Story::ImportedServers(hosts) => imported_servers::tell(&hosts.directory, &hosts.package),
         Story::Keepalived(hosts) => keepalived::tell(&hosts.directory, &hosts.package),
         Story::Package { hosts, next } => {
             package::tell(&hosts.directory, &hosts.package, next.as_ref().unwrap_or(&hosts.package))

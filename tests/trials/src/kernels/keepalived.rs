@@ -163,7 +163,7 @@ fn both_answer() -> Result<(), LabError> {
 }
 
 /// A web server with a network of its own on the lab's bridge, prepared for direct routing.
-struct RealServer {
+pub(super) struct RealServer {
     /// The last number of its address.
     number: u8,
     network: File,
@@ -171,7 +171,7 @@ struct RealServer {
 }
 
 impl RealServer {
-    fn new(number: u8) -> Result<Self, LabError> {
+    pub(super) fn new(number: u8) -> Result<Self, LabError> {
         let lab = std::process::id();
         let network = on_a_thread(|| {
             unshare(CloneFlags::CLONE_NEWNET).map_err(|e| io_error("make a network")(e.into()))?;
@@ -192,15 +192,19 @@ impl RealServer {
     }
 
     fn start(&mut self) -> Result<(), LabError> {
-        let web = on_a_thread(|| {
+        self.web = Some(self.listen(80)?);
+        Ok(())
+    }
+
+    /// Starts a web server that responds with this server's number.
+    pub(super) fn listen(&self, port: u16) -> Result<WebServer, LabError> {
+        on_a_thread(|| {
             let entered = setns(&self.network, CloneFlags::CLONE_NEWNET);
             entered.map_err(|e| io_error("enter a network")(e.into()))?;
-            let every = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 80);
+            let every = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, port);
             WebServer::start(every, &self.number.to_string())
                 .map_err(io_error("start a web server"))
-        })?;
-        self.web = Some(web);
-        Ok(())
+        })
     }
 }
 

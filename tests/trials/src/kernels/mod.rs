@@ -6,6 +6,7 @@
 //! They are up after about 15 s. `cargo run --bin kernels` has the command line.
 
 pub mod balancer;
+pub mod imported_servers;
 pub mod keepalived;
 pub mod package;
 pub mod power;

@@ -1,0 +1,55 @@
+//! The events that every row goes through.
+
+/// A change that is made to both pairs. Events without a node in their name happen to node 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Event {
+    Import,
+    /// The checks of a node begin to fail, and its tracked files change from 0 to 1 and -1.
+    Fail(usize),
+    Recover(usize),
+    /// A link loses its carrier. Link 0 carries the cluster's messages and, in most rows, the advertisements.
+    LinkDown(usize),
+    LinkUp(usize),
+    Stop,
+    Start,
+    PowerOff,
+    PowerOn,
+}
+
+impl Event {
+    pub(super) const SEQUENCE: [Self; 13] = [
+        Self::Import,
+        Self::Fail(0),
+        Self::Fail(1),
+        Self::Recover(0),
+        Self::Recover(1),
+        Self::LinkDown(1),
+        Self::LinkUp(1),
+        Self::Stop,
+        Self::Start,
+        Self::PowerOff,
+        Self::PowerOn,
+        Self::LinkDown(0),
+        Self::LinkUp(0),
+    ];
+
+    /// Returns the name that `rows.txt` and the report use.
+    pub(super) fn name(self) -> String {
+        match self {
+            Self::Import => "import".to_owned(),
+            Self::Fail(node) => format!("fail-{}", node + 1),
+            Self::Recover(node) => format!("recover-{}", node + 1),
+            Self::LinkDown(link) => format!("eth{link}-down"),
+            Self::LinkUp(link) => format!("eth{link}-up"),
+            Self::Stop => "stop".to_owned(),
+            Self::Start => "start".to_owned(),
+            Self::PowerOff => "power-off".to_owned(),
+            Self::PowerOn => "power-on".to_owned(),
+        }
+    }
+
+    /// Tells whether the event starts keepalived on node 0 or 1.
+    pub(super) fn starts(self, node: usize) -> bool {
+        self == Self::Import || (node == 0 && matches!(self, Self::Start | Self::PowerOn))
+    }
+}

@@ -1,0 +1,208 @@
+//! Compares an imported keepalived pair with Debian's keepalived.
+//!
+//! A batch of rows from `rows.txt` becomes one pair of files. Two hosts run the files under keepalived, and two hosts
+//! import them. After each event, both pairs must have the same addresses, routes and notify calls.
+//!
+//! `SYSTOLE_KEEPALIVED` selects the rows: a seed, row names separated by commas, or `all`.
+
+mod event;
+mod observation;
+mod pairs;
+mod table;
+
+use std::fmt::Write as _;
+use std::time::{Duration, Instant};
+
+use event::Event;
+use observation::{Observation, Observations};
+use table::Row;
+
+use crate::world::{Told, World, pause, want};
+
+const SELECTION: &str = "SYSTOLE_KEEPALIVED";
+const DEFAULT_SEED: &str = "1";
+const ROWS_PER_SEED: usize = 10;
+
+/// keepalived completes a transition within one check interval and four advertisement intervals.
+const TRANSITION: Duration = Duration::from_secs(3);
+
+/// The pairs must agree for this long without a change. It is longer than four advertisement intervals.
+const STABLE: Duration = Duration::from_secs(2);
+
+/// A difference is final when neither pair has changed for this long.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The timeout after the first difference, when the test has already failed.
+const SHORT_TIMEOUT: Duration = Duration::from_secs(6);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+const SELECTED: &[(&str, fn() -> Told)] =
+    &[("an_import_behaves_like_keepalived", || compare(&selected()?))];
+
+/// The whole table is too large for one pair of files and for the time limit of one story.
+const PARTS: &[(&str, fn() -> Told)] = &[
+    ("an_import_behaves_like_keepalived_part_1", || compare(&part(0)?)),
+    ("an_import_behaves_like_keepalived_part_2", || compare(&part(1)?)),
+    ("an_import_behaves_like_keepalived_part_3", || compare(&part(2)?)),
+    ("an_import_behaves_like_keepalived_part_4", || compare(&part(3)?)),
+    ("an_import_behaves_like_keepalived_part_5", || compare(&part(4)?)),
+    ("an_import_behaves_like_keepalived_part_6", || compare(&part(5)?)),
+];
+
+pub(crate) fn stories() -> &'static [(&'static str, fn() -> Told)] {
+    if selection() == "all" { PARTS } else { SELECTED }
+}
+
+/// Names the package that a story of this module lacks.
+pub(crate) fn missing(story: &str) -> Option<String> {
+    let is_ours = stories().iter().any(|(name, _)| *name == story);
+    (is_ours && lab::enter::find_program("keepalived").is_none())
+        .then(|| "keepalived is not installed; on Debian: apt-get install keepalived".to_owned())
+}
+
+/// Checks that docs/old-keys.md lists every deliberate difference of the table.
+pub(crate) fn check_documentation() -> Told {
+    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/old-keys.md"))?;
+    let mut absent = Vec::new();
+    for row in table::read()? {
+        let quotes = row.exceptions.iter().map(|exception| &exception.documentation);
+        let quotes = quotes.filter(|quote| !page.contains(*quote));
+        absent.extend(quotes.map(|quote| format!("{}: {quote}", row.name)));
+    }
+    want(absent.is_empty(), || format!("docs/old-keys.md does not say:\n{}", absent.join("\n")))
+}
+
+fn selection() -> String {
+    std::env::var(SELECTION).unwrap_or_else(|_| DEFAULT_SEED.to_owned())
+}
+
+fn selected() -> Told<Vec<Row>> {
+    let (mut rows, selection) = (table::read()?, selection());
+    if let Ok(seed) = selection.parse() {
+        fastrand::Rng::with_seed(seed).shuffle(&mut rows);
+        rows.truncate(ROWS_PER_SEED);
+        return Ok(rows);
+    }
+    let named = |name| {
+        let row = rows.iter().find(|row| row.name == name).cloned();
+        row.ok_or_else(|| format!("{SELECTION}: rows.txt has no row `{name}`").into())
+    };
+    selection.split(',').map(named).collect()
+}
+
+/// Rows with delays come last, so that only the last part waits for them.
+fn part(number: usize) -> Told<Vec<Row>> {
+    let mut rows = table::read()?;
+    rows.sort_by_key(|row| row.delay);
+    Ok(rows.chunks(rows.len().div_ceil(PARTS.len())).nth(number).unwrap_or_default().to_vec())
+}
+
+/// A row whose observations differ after an event.
+struct Difference<'a> {
+    row: &'a str,
+    event: Event,
+    keepalived: [Observation; 2],
+    systole: [Observation; 2],
+}
+
+fn compare(rows: &[Row]) -> Told {
+    World::tell(pairs::HOSTS, pairs::LINKS, |world| {
+        pairs::prepare(world, rows)?;
+        let mut differences = Vec::new();
+        let completed = Event::SEQUENCE.into_iter().try_for_each(|event| {
+            let timeout = if differences.is_empty() { TIMEOUT } else { SHORT_TIMEOUT };
+            pairs::apply(world, event, transition(rows))?;
+            differences.extend(settle(world, rows, event, timeout)?);
+            // a story that exceeds its time limit shows only the logs
+            let log = lab::enter::directory().join("differences.log");
+            Told::Ok(std::fs::write(log, report(&mut differences))?)
+        });
+        let error = completed.err().map(|error| error.0).unwrap_or_default();
+        want(differences.is_empty() && error.is_empty(), || report(&mut differences) + &error)
+    })
+}
+
+fn transition(rows: &[Row]) -> Duration {
+    TRANSITION + rows.iter().map(|row| row.delay).max().unwrap_or_default()
+}
+
+/// Waits until keepalived has settled and Systole agrees with it. Returns the rows that still differ at the timeout.
+fn settle<'a>(
+    world: &World,
+    rows: &'a [Row],
+    event: Event,
+    timeout: Duration,
+) -> Told<Vec<Difference<'a>>> {
+    let observe = || -> Told<_> {
+        let keepalived = pairs::observe(world, pairs::KEEPALIVED, rows, event)?;
+        Ok((keepalived, pairs::observe(world, pairs::SYSTOLE, rows, event)?))
+    };
+    let began = Instant::now();
+    let (mut last, mut changed) = (observe()?, began);
+    loop {
+        pause(POLL_INTERVAL);
+        let (now, current) = (Instant::now(), observe()?);
+        if current != last {
+            (last, changed) = (current, Instant::now());
+        }
+        let differences = differences(rows, event, &last.0, &last.1);
+        let needed = if differences.is_empty() { STABLE } else { timeout };
+        if now >= began + transition(rows) && now >= changed + needed {
+            log(rows, event, &last.0)?;
+            return Ok(differences);
+        }
+    }
+}
+
+fn differences<'a>(
+    rows: &'a [Row],
+    event: Event,
+    keepalived: &Observations,
+    systole: &Observations,
+) -> Vec<Difference<'a>> {
+    let mut differences = Vec::new();
+    for (number, row) in table::numbered(rows) {
+        let (keepalived, systole) = (keepalived[&number].clone(), systole[&number].clone());
+        let agrees = match row.exceptions.iter().find(|it| it.events.contains(&event)) {
+            None => keepalived == systole,
+            Some(exception) if exception.only_calls => {
+                keepalived.iter().zip(&systole).all(|(one, other)| one.state == other.state)
+            }
+            Some(_) => true,
+        };
+        if !agrees {
+            differences.push(Difference { row: &row.name, event, keepalived, systole });
+        }
+    }
+    differences
+}
+
+/// Appends keepalived's observations to a file that a failed story keeps with the hosts' disks.
+fn log(rows: &[Row], event: Event, keepalived: &Observations) -> Told {
+    let path = lab::enter::directory().join("keepalived.txt");
+    let mut file = std::fs::OpenOptions::new().create(true).append(true).open(path)?;
+    for (number, row) in table::numbered(rows) {
+        let [one, two] = &keepalived[&number];
+        let line = format!("{} | {} | {one} | {two}\n", row.name, event.name());
+        std::io::Write::write_all(&mut file, line.as_bytes())?;
+    }
+    Ok(())
+}
+
+fn report(differences: &mut [Difference<'_>]) -> String {
+    differences.sort_by_key(|difference| difference.row);
+    let mut text = String::new();
+    for differences in differences.chunk_by(|one, other| one.row == other.row) {
+        // writing to a String cannot fail
+        let _infallible = writeln!(text, "{SELECTION}={}", differences[0].row);
+        for Difference { event, keepalived, systole, .. } in differences {
+            for (program, [one, two]) in [("keepalived", keepalived), ("systole", systole)] {
+                let event = event.name();
+                let _infallible =
+                    writeln!(text, "  {event:9} | {program:10} | node 1: {one} | node 2: {two}");
+            }
+        }
+    }
+    text
+}

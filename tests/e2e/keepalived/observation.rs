@@ -1,0 +1,86 @@
+//! The addresses, routes and script calls of a node, sorted by row.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// The observations of the two nodes of a pair, by row number.
+pub(super) type Observations = BTreeMap<usize, [Observation; 2]>;
+
+/// The state of one row on one node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Observation {
+    /// Addresses, routes, and the user and arguments of a recording check.
+    pub(super) state: Vec<String>,
+    /// The notify calls since the last event.
+    pub(super) calls: Vec<String>,
+}
+
+impl fmt::Display for Observation {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let all = [self.state.as_slice(), &self.calls].concat().join("; ");
+        formatter.write_str(if all.is_empty() { "-" } else { &all })
+    }
+}
+
+/// Adds the output of `control observe` on one node. `has_started` says that the last event started this node.
+pub(super) fn add(observations: &mut Observations, node: usize, output: &str, has_started: bool) {
+    for line in output.lines() {
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let (row, text) = match words.as_slice() {
+            ["call", row, call @ ..] => (row.parse().ok(), call.join(" ")),
+            ["check", row, call @ ..] => (row.parse().ok(), format!("check {}", call.join(" "))),
+            [_, device, "inet", address, ..] => address_of(line, device, address),
+            _ => route_of(&words),
+        };
+        let Some(nodes) = row.and_then(|row| observations.get_mut(&row)) else { continue };
+        let Observation { state, calls } = &mut nodes[node];
+        if line.starts_with("call ") { calls } else { state }.push(text);
+    }
+    for nodes in observations.values_mut() {
+        let Observation { state, calls } = &mut nodes[node];
+        state.sort();
+        // keepalived runs the scripts of one transition in parallel, so only the calls of one script have an order
+        calls.sort_by_key(|call| caller(call).to_owned());
+        if has_started {
+            hide_first_priorities(calls);
+        }
+    }
+}
+
+/// The last two digits of an address are the row's number.
+fn address_of(line: &str, device: &str, address: &str) -> (Option<usize>, String) {
+    let last = address.split(['.', '/']).nth(3).and_then(|last| last.parse::<usize>().ok());
+    let label = line.split('\\').next().and_then(|line| line.split_whitespace().last());
+    (last.map(|last| last % 100), format!("{address} on {}", label.unwrap_or(device)))
+}
+
+/// The destination of a row's route is in 10.NUMBER.0.0/16.
+fn route_of(words: &[&str]) -> (Option<usize>, String) {
+    let destination = words.iter().take(2).find_map(|word| word.strip_prefix("10."));
+    let row = destination.and_then(|rest| rest.split('.').next()?.parse().ok());
+    let mut kept = vec!["route"];
+    let mut words = words.iter().copied();
+    while let Some(word) = words.next() {
+        match word {
+            "proto" | "scope" => drop(words.next()),
+            "linkdown" => {}
+            _ => kept.push(word),
+        }
+    }
+    (row, kept.join(" "))
+}
+
+/// Returns a call without the state and the priority that keepalived appends for a `notify` script.
+fn caller(call: &str) -> &str {
+    let has_state = call.contains("[INSTANCE]") || call.contains("[GROUP]");
+    call.rsplitn(3, ' ').last().filter(|_| has_state).unwrap_or(call)
+}
+
+/// keepalived's first BACKUP has the priority before or after the first checks, depending on timing.
+fn hide_first_priorities(calls: &mut [String]) {
+    for calls in calls.chunk_by_mut(|one, other| caller(one) == caller(other)) {
+        if let Some((before, _)) = calls[0].split_once(" [BACKUP] ") {
+            calls[0] = format!("{before} [BACKUP] [any]");
+        }
+    }
+}
