@@ -3,7 +3,7 @@
 use crate::base_name;
 use crate::crmsh::objects::without_prompt;
 use crate::heartbeat::ha_cf;
-use crate::text::Line;
+use crate::text::{Line, without_comment};
 
 /// The format of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -99,10 +99,23 @@ const PIRANHA: [&str; 9] = [
 ];
 
 impl Format {
-    /// Tells the format of a file; none when it is none of them.
+    /// Returns the format that the name of a file stands for.
+    pub(crate) fn by_name(name: &str) -> Option<Self> {
+        NAMES.iter().find(|(known, _)| *known == base_name(name)).map(|(_, format)| *format)
+    }
+
+    /// Returns the name of the format for a remark.
+    pub(crate) fn title(self) -> &'static str {
+        match NAMES.iter().find(|(_, format)| *format == self) {
+            Some((_, Self::Crmsh)) => "the text of 'crm configure show'",
+            Some((name, _)) => name,
+            None => "a script",
+        }
+    }
+
+    /// Tells the format of a file; none when it is none of them. The name decides, unless no line fits that format.
     pub(crate) fn of(name: &str, lines: &[Line]) -> Option<Self> {
-        let base = base_name(name);
-        if lines.first().is_some_and(|line| line.text.starts_with("#!")) || base.ends_with(".sh") {
+        if lines.first().is_some_and(|line| line.text.starts_with("#!")) || name.ends_with(".sh") {
             return Some(Self::Script);
         }
         let mut claims = [
@@ -114,40 +127,54 @@ impl Format {
             (Self::AuthKeys, 0),
             (Self::HaResources, 0),
         ];
+        let mut depth = 0_usize;
         for line in lines {
-            for format in formats_of(&line.text) {
-                if let Some((_, count)) = claims.iter_mut().find(|(known, _)| *known == format) {
-                    *count += 1;
-                }
+            let text = without_comment(&line.text, &['#', '!']);
+            let opens = text.matches('{').count();
+            // a line in a block may look like a line of a format that has no blocks
+            let is_in_block = depth > 0 || text.trim_end().ends_with('{');
+            depth = (depth + opens).saturating_sub(text.matches('}').count());
+            let formats = formats_of(&line.text);
+            for (format, count) in &mut claims {
+                let has_blocks = matches!(format, Self::Keepalived | Self::Piranha);
+                *count += usize::from(formats.contains(format) && (has_blocks || !is_in_block));
             }
         }
-        let most = claims.iter().map(|(_, count)| *count).max().unwrap_or(0);
-        let named = NAMES.iter().find(|(known, _)| *known == base).map(|(_, format)| *format);
-        if named.is_some_and(|named| most == 0 || claims.contains(&(named, most))) {
-            return named;
-        }
-        let best = claims.iter().find(|(_, count)| *count == most && most > 0);
-        best.map(|(format, _)| *format).or(named)
+        let count =
+            |format| claims.iter().find(|(known, _)| *known == format).map_or(0, |claim| claim.1);
+        // Lines with addresses are all that tells haresources, and keepalived has such lines, too.
+        let is_keepalived = count(Self::Keepalived) > 0;
+        let claims =
+            claims.iter().filter(|(format, _)| !is_keepalived || *format != Self::HaResources);
+        let best = claims.rev().filter(|(_, count)| *count > 0).max_by_key(|(_, count)| *count);
+        let named = Self::by_name(name);
+        named.filter(|named| count(*named) > 0).or(best.map(|(format, _)| *format)).or(named)
     }
 }
 
 /// Splits the lines of Heartbeat's three files where people publish them as one.
 pub(crate) fn apart(name: &str, format: Format, lines: Vec<Line>) -> Vec<(Format, Vec<Line>)> {
     const PARTS: [Format; 3] = [Format::HaCf, Format::HaResources, Format::AuthKeys];
-    let is_named = NAMES.iter().any(|(known, _)| *known == base_name(name));
-    if is_named || !PARTS.contains(&format) {
+    if Format::by_name(name).is_some() || !PARTS.contains(&format) {
         return vec![(format, lines)];
     }
     let mut parts: Vec<(Format, Vec<Line>)> = Vec::new();
     let mut current = format;
     let mut continues = false;
-    let whole: Vec<String> = (0..lines.len()).map(|at| continued(&lines[at..])).collect();
-    for (line, whole) in lines.into_iter().zip(whole) {
-        let claims = formats_of(&whole);
+    let own_part = |at: usize| {
+        let claims = formats_of(&continued(&lines[at..]));
         // a directive may have an address behind it, as a line of haresources has
-        let own = PARTS.iter().find(|part| claims.contains(part)).filter(|_| !continues);
-        current = own.copied().unwrap_or(current);
+        PARTS.into_iter().find(|part| claims.contains(part))
+    };
+    let mut formats = Vec::new();
+    for (at, line) in lines.iter().enumerate() {
+        if !continues {
+            current = own_part(at).unwrap_or(current);
+        }
         continues = line.text.trim_end().ends_with('\\');
+        formats.push(current);
+    }
+    for (line, current) in lines.into_iter().zip(formats) {
         match parts.iter_mut().find(|(part, _)| *part == current) {
             Some((_, all)) => all.push(line),
             None => parts.push((current, vec![line])),
@@ -206,7 +233,8 @@ fn formats_of(line: &str) -> Vec<Format> {
     let is_resource = |word: &str| {
         word.contains("::") || word.split('/').next().is_some_and(crate::service::is_ip)
     };
-    if !line.contains(['{', '=']) && line.split_whitespace().skip(1).any(is_resource) {
+    let is_route = is_resource(key) && ["via", "dev", "gw", "src", "to"].contains(&second);
+    if !is_route && !line.contains(['{', '=']) && line.split_whitespace().skip(1).any(is_resource) {
         formats.push(Format::HaResources);
     }
     formats

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use crate::limits::{COMMANDS_MAX, RESULT_BYTES_MAX};
+
 /// A line of an old file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Place {
@@ -34,12 +36,14 @@ pub enum Kind {
     Corrected,
     /// The service is the same, but something about it differs.
     Differs,
+    /// The name of a file does not tell its format.
+    Guessed,
 }
 
 impl Kind {
     /// Every kind, in the order in which they are shown.
-    pub const ALL: [Self; 5] =
-        [Self::Unread, Self::Todo, Self::Left, Self::Corrected, Self::Differs];
+    pub const ALL: [Self; 6] =
+        [Self::Unread, Self::Todo, Self::Left, Self::Corrected, Self::Differs, Self::Guessed];
 
     /// Returns the word for programs.
     pub fn name(self) -> &'static str {
@@ -49,6 +53,7 @@ impl Kind {
             Self::Left => "not-taken-over",
             Self::Corrected => "corrected",
             Self::Differs => "differs",
+            Self::Guessed => "guessed-format",
         }
     }
 
@@ -59,6 +64,7 @@ impl Kind {
             Self::Left => "Not taken over:",
             Self::Corrected => "Mistakes in the files, and how they were read:",
             Self::Differs => "Different from before:",
+            Self::Guessed => "Formats guessed from the content:",
         }
     }
 }
@@ -105,22 +111,75 @@ impl Scope {
     ];
 }
 
-/// A `pcs` command.
+/// A `pcs` command, or a `cibadmin` command that adds an element in XML.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
     words: Vec<Word>,
     /// What it changes.
     pub scope: Scope,
+    program: &'static str,
+    /// The line that the command comes from.
+    place: Place,
 }
 
 impl Command {
     /// Begins a command with the words of a text.
     pub(crate) fn new(text: &str) -> Self {
-        let mut command = Self { words: Vec::new(), scope: Scope::Service };
-        for word in text.split_whitespace() {
-            command = command.word(word);
-        }
+        let (words, place) = (Vec::new(), Place::default());
+        Self { words, scope: Scope::Service, program: "pcs", place }.words(text.split_whitespace())
+    }
+
+    /// Makes a command that adds an element, written as `xml`, to a section of the configuration.
+    pub(crate) fn for_xml(section: &str, element: &cib::Element, xml: &str) -> Self {
+        let has_secret = element.descendants().any(|pair| {
+            is_secret(pair.get("name").unwrap_or_default(), pair.get("value").unwrap_or_default())
+        });
+        let mut command =
+            Self { program: "cibadmin", ..Self::new("--create --scope") }.word(section);
+        let name = variable_name(&format!("xml_{}", element.id().unwrap_or_default()));
+        let variable = has_secret.then_some(name);
+        command.words.push(Word { text: format!("{XML_TEXT}{xml}"), variable });
         command
+    }
+
+    /// Returns the section and the XML text, if this is a `cibadmin` command.
+    pub fn xml(&self) -> Option<(&str, &str)> {
+        let [.., section, xml] = self.words.as_slice() else { return None };
+        let xml = xml.text.strip_prefix(XML_TEXT).filter(|_| self.program == "cibadmin")?;
+        Some((&section.text, xml))
+    }
+
+    /// Returns the first `N` words; missing ones are empty.
+    fn head<const N: usize>(&self) -> [&str; N] {
+        std::array::from_fn(|at| self.words.get(at).map_or("", |word| word.text.as_str()))
+    }
+
+    /// Returns the group that the command adds a resource to.
+    fn group(&self) -> Option<&str> {
+        match (self.head(), self.words.as_slice()) {
+            (["resource", "group", "add", group], _) => Some(group),
+            (["resource", "create", ..], [.., word, group, _]) if word.text == "group" => {
+                Some(&group.text)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the id of the resource or tag that the command creates.
+    pub fn created_id(&self) -> Option<&str> {
+        match self.head() {
+            ["resource" | "stonith" | "director" | "tag", "create", id, _]
+            | ["resource", "clone" | "promotable", _, id]
+            | ["resource", "bundle", "create", id] => Some(id),
+            _ => None,
+        }
+    }
+
+    /// Replaces the secrets of this command in a text.
+    fn without_secrets(&self, text: &str) -> String {
+        let secrets = self.words.iter().filter(|word| word.variable.is_some());
+        let values = secrets.filter_map(|word| word.text.split_once('=')).map(|(_, value)| value);
+        values.fold(text.to_owned(), |text, value| text.replace(value, "***"))
     }
 
     /// Begins a command that forms the cluster.
@@ -149,8 +208,7 @@ impl Command {
         let value = value.into();
         let variable = is_secret(name, &value).then(|| {
             let subject = self.words.get(2).map_or("", |word| word.text.as_str());
-            let plain = |c: char| if c.is_ascii_alphanumeric() { c } else { '_' };
-            format!("{subject}_{name}").chars().map(plain).collect::<String>()
+            variable_name(&format!("{subject}_{name}"))
         });
         let variable = variable.map(|name| self.free_variable(name));
         self.words.push(Word { text: format!("{name}={value}"), variable });
@@ -198,13 +256,13 @@ impl Command {
             };
             let words: Vec<Word> = self.words.iter().filter(fits).cloned().collect();
             let has_options = words.iter().any(|word| word.text.contains('='));
-            has_options.then_some(Self { words, scope: self.scope })
+            has_options.then_some(Self { words, ..self.clone() })
         })
     }
 
     /// Returns the line for a shell; a variable stands for each secret.
     pub fn shown(&self) -> String {
-        let mut line = "pcs".to_owned();
+        let mut line = self.program.to_owned();
         for word in &self.words {
             line.push(' ');
             match (&word.variable, word.text.split_once('=')) {
@@ -222,6 +280,14 @@ impl Command {
     }
 }
 
+/// The option of `cibadmin` for an element.
+const XML_TEXT: &str = "--xml-text=";
+
+/// Replaces the characters that the name of a shell variable cannot have.
+fn variable_name(text: &str) -> String {
+    text.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect()
+}
+
 /// Says whether a value must not be shown: a password, a key, or a command line with one in it.
 fn is_secret(name: &str, value: &str) -> bool {
     model::secret::mask(name, value, false) != value
@@ -233,7 +299,7 @@ pub(crate) fn has_secret(line: &str) -> bool {
 }
 
 /// Writes a word for a shell.
-fn quote(text: &str) -> String {
+pub(crate) fn quote(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "@%+=:,./-_".contains(c);
     if !text.is_empty() && text.chars().all(plain) {
         return text.to_owned();
@@ -256,6 +322,15 @@ pub struct Facts {
     pub has_cluster: bool,
     /// The agents `systemd:NAME` and `lsb:NAME` of the host where the services run; empty when nobody looked.
     pub services: BTreeSet<String>,
+    /// The scripts in Heartbeat's `resource.d`, each with the name or path by which the agent finds it.
+    pub heartbeat_scripts: BTreeMap<String, String>,
+    /// The addresses that the names in `names` resolve to, without loopback addresses. A name that is missing here was
+    /// not looked up.
+    pub resolved: BTreeMap<String, Vec<String>>,
+    /// The user of keepalived's scripts that name none: `keepalived_script` where it exists.
+    pub script_user: Option<String>,
+    /// Whether the IPaddr2 of this host has the parameter `check_link_status`.
+    pub address_checks_link: bool,
 }
 
 /// The result of an import.
@@ -269,6 +344,20 @@ pub struct Plan {
     pub(crate) facts: Facts,
     /// Ids that are taken.
     ids: BTreeSet<String>,
+    /// The last number that was appended to each wanted id.
+    id_numbers: BTreeMap<String, usize>,
+    /// Groups with a member.
+    groups: BTreeSet<String>,
+    /// The line that the next commands come from.
+    place: Place,
+    /// The size of the commands and remarks in memory, in bytes.
+    bytes: usize,
+    /// The line at which the result exceeded its limits.
+    overflow: Option<Place>,
+    /// Whether the input as a whole is refused.
+    is_refused: bool,
+    /// The number of nodes, and the file that names them.
+    nodes: Option<(usize, Place)>,
     /// Resources that could not be created, with their lines.
     missing: BTreeMap<String, Place>,
     /// Where the old cluster had no fence device.
@@ -281,14 +370,83 @@ impl Plan {
         Self { facts: facts.clone(), ..Self::default() }
     }
 
+    /// Makes the result for input that is refused as a whole.
+    pub(crate) fn refusal(place: Place, text: String) -> Self {
+        let remarks = vec![Remark { kind: Kind::Unread, place, text }];
+        Self { remarks, is_refused: true, ..Self::default() }
+    }
+
+    /// Returns the reason if the input is refused as a whole: it exceeds a limit, or is no text.
+    pub fn refusal_reason(&self) -> Option<&Remark> {
+        self.remarks.first().filter(|_| self.is_refused)
+    }
+
+    /// Sets the line that the next commands come from. A command that `pcs` refuses is listed with this line.
+    pub(crate) fn at(&mut self, place: &Place) {
+        self.place.clone_from(place);
+    }
+
+    /// Adds a remark about the line of [`Self::at`].
+    pub(crate) fn say_here(&mut self, kind: Kind, text: impl Into<String>) {
+        self.say(kind, &self.place.clone(), text);
+    }
+
+    /// Says whether the result exceeds its limits. Loops that multiply the input end then.
+    pub(crate) fn is_full(&self) -> bool {
+        self.overflow.is_some()
+    }
+
+    /// Counts an addition to the result; says whether it is within the limits.
+    fn has_room(&mut self, bytes: usize) -> bool {
+        self.bytes += bytes;
+        if self.bytes > RESULT_BYTES_MAX || self.commands.len() >= COMMANDS_MAX {
+            self.overflow.get_or_insert_with(|| self.place.clone());
+        }
+        !self.is_full()
+    }
+
     /// Adds a command.
-    pub(crate) fn run(&mut self, command: Command) {
+    pub(crate) fn run(&mut self, mut command: Command) {
+        let words = command.words.iter().map(|word| size_of::<Word>() + word.text.len());
+        if !self.has_room(words.sum::<usize>() + self.place.file.len()) {
+            return;
+        }
+        self.groups.extend(command.group().map(str::to_owned));
+        command.place.clone_from(&self.place);
         self.commands.push(command);
+    }
+
+    /// Replaces a command; its line stays.
+    pub(crate) fn replace(&mut self, at: usize, command: Command) {
+        let place = std::mem::take(&mut self.commands[at].place);
+        self.commands[at] = Command { place, ..command };
+    }
+
+    /// Keeps the commands that `keep` accepts; it gets each command with its position.
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(usize, &Command) -> bool) {
+        let mut positions = 0..;
+        self.commands.retain(|command| positions.next().is_some_and(|at| keep(at, command)));
+        self.groups = self.commands.iter().filter_map(Command::group).map(str::to_owned).collect();
+    }
+
+    /// Turns the commands that `pcs` refuses into remarks. `reasons` has the reason for each position in `commands`.
+    pub fn set_aside(&mut self, reasons: &BTreeMap<usize, String>) {
+        for (at, reason) in reasons {
+            let Some(command) = self.commands.get(*at) else { continue };
+            let reason = command.without_secrets(reason);
+            let text = format!("this command is refused ({reason}): {}", command.shown());
+            self.remarks.push(Remark { kind: Kind::Unread, place: command.place.clone(), text });
+        }
+        self.retain(|at, _| !reasons.contains_key(&at));
+        self.remarks.sort();
     }
 
     /// Adds a remark.
     pub(crate) fn say(&mut self, kind: Kind, place: &Place, text: impl Into<String>) {
-        self.remarks.push(Remark { kind, place: place.clone(), text: text.into() });
+        let text = text.into();
+        if self.has_room(size_of::<Remark>() + place.file.len() + text.len()) {
+            self.remarks.push(Remark { kind, place: place.clone(), text });
+        }
     }
 
     /// Makes an id of a text that no other element has.
@@ -299,19 +457,19 @@ impl Plan {
         if !id.starts_with(|c: char| c.is_alphabetic() || c == '_') {
             id.insert_str(0, "r-");
         }
-        let free = (1..)
-            .map(|number| if number == 1 { id.clone() } else { format!("{id}-{number}") })
-            .find(|id| !self.ids.contains(id));
-        let id = free.unwrap_or(id);
-        self.ids.insert(id.clone());
-        id
+        let number = self.id_numbers.entry(id.clone()).or_default();
+        loop {
+            *number += 1;
+            let free = if *number == 1 { id.clone() } else { format!("{id}-{number}") };
+            if self.ids.insert(free.clone()) {
+                return free;
+            }
+        }
     }
 
     /// Says whether a group has a member.
     pub(crate) fn has_members(&self, group: &str) -> bool {
-        self.commands.iter().any(|command| {
-            command.words.windows(2).any(|pair| pair[0].text == "group" && pair[1].text == group)
-        })
+        self.groups.contains(group)
     }
 
     /// Says whether something important was not understood.
@@ -324,6 +482,11 @@ impl Plan {
         self.without_fencing.get_or_insert_with(|| place.clone());
     }
 
+    /// Notes the number of nodes of the old cluster.
+    pub(crate) fn has_nodes(&mut self, count: usize, place: &Place) {
+        self.nodes.get_or_insert_with(|| (count, place.clone()));
+    }
+
     /// Notes a resource that could not be created: commands that need it wait for a person, too.
     pub(crate) fn lacks(&mut self, id: &str, place: &Place) {
         self.missing.insert(id.to_owned(), place.clone());
@@ -334,29 +497,74 @@ impl Plan {
         self.missing.contains_key(id)
     }
 
-    /// Sets aside what needs a missing resource, and puts the remarks in their order; the same is said once.
-    pub(crate) fn finish(&mut self) {
-        for (id, place) in std::mem::take(&mut self.missing) {
-            let needs = |command: &Command| command.words.iter().any(|word| word.text == id);
-            let (waiting, ready) = std::mem::take(&mut self.commands).into_iter().partition(needs);
-            self.commands = ready;
-            let waiting: Vec<Command> = waiting;
-            for command in waiting {
-                let text = format!("when '{id}' exists, run: {}", command.shown());
-                self.say(Kind::Todo, &place, text);
+    /// Turns the commands that need a missing resource into remarks. What these commands create is missing, too.
+    fn postpone(&mut self) {
+        // each missing id, with the id that a person must create
+        let missing = std::mem::take(&mut self.missing).into_iter();
+        let mut causes: BTreeMap<String, (String, Place)> =
+            missing.map(|(id, place)| (id.clone(), (id, place))).collect();
+        let mut groups = BTreeSet::new();
+        for command in std::mem::take(&mut self.commands) {
+            let group = command.group().map(str::to_owned);
+            let Some(cause) = command.words.iter().find_map(|word| causes.get(&word.text)).cloned()
+            else {
+                groups.extend(group);
+                self.commands.push(command);
+                continue;
+            };
+            let (id, place) = &cause;
+            self.say(Kind::Todo, place, format!("when '{id}' exists, run: {}", command.shown()));
+            let group = group.filter(|group| !groups.contains(group));
+            for id in command.created_id().map(str::to_owned).into_iter().chain(group) {
+                causes.entry(id).or_insert_with(|| cause.clone());
             }
+        }
+    }
+
+    /// Reports that a node needs the others to start. None of the old programs had a quorum.
+    fn report_lone_node(&mut self) {
+        let assumed = self.without_fencing.clone().map(|place| (2, place));
+        let (place, rule) = match self.nodes.take().or(assumed) {
+            Some((2, place)) => (
+                place,
+                "in a pair, a node that boots alone starts nothing until it has seen the other node",
+            ),
+            Some((3.., place)) => {
+                (place, "a node starts nothing until it is with more than half of the nodes")
+            }
+            _ => return,
+        };
+        let text = format!(
+            "{rule}; before, a lone node started the service. After you have made sure that every missing node is off, type: pcs quorum unblock"
+        );
+        self.say(Kind::Differs, &place, text);
+    }
+
+    /// Completes the result, and puts the remarks in their order; the same is said once.
+    pub(crate) fn finish(&mut self) {
+        self.postpone();
+        if !self.commands.is_empty() {
+            self.report_lone_node();
         }
         if self.facts.has_cluster {
             self.commands.retain(|command| command.scope != Scope::Hosts);
         }
         let has_service = self.commands.iter().any(|command| command.scope == Scope::Service);
         if let Some(place) = self.without_fencing.take().filter(|_| has_service) {
-            self.commands.insert(0, Command::for_cluster("property set stonith-enabled=false"));
+            let command = Command::for_cluster("property set stonith-enabled=false");
+            self.commands.insert(0, Command { place: place.clone(), ..command });
             let text = "no fence device was configured: add one, then set stonith-enabled=true";
             self.say(Kind::Todo, &place, text);
         }
         self.remarks.sort();
         self.remarks.dedup();
+        if let Some(place) = self.overflow.take() {
+            let mebibytes = RESULT_BYTES_MAX >> 20;
+            let text = format!(
+                "the result exceeds the limit of {COMMANDS_MAX} commands or {mebibytes} MiB"
+            );
+            *self = Self::refusal(place, text);
+        }
     }
 
     /// Returns a shell script: the commands, and the remarks as comments.

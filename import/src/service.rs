@@ -9,6 +9,9 @@ use crate::plan::{Command, Kind, Place, Plan};
 /// How often a resource is looked at that nobody looked at before.
 pub(crate) const MONITOR: &str = "interval=10s";
 
+/// The longest `INTERFACE:LABEL` that Linux accepts.
+const LABEL_BYTES_MAX: usize = 15;
+
 /// A floating address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Address {
@@ -22,12 +25,40 @@ pub(crate) struct Address {
 impl Address {
     /// Adds the resource to a group; returns its id.
     pub(crate) fn create(&self, group: &str, plan: &mut Plan) -> String {
+        self.create_with(group, None, plan)
+    }
+
+    /// Like [`Self::create`], with one more parameter of the agent.
+    pub(crate) fn create_with(
+        &self,
+        group: &str,
+        parameter: Option<(&str, &str)>,
+        plan: &mut Plan,
+    ) -> String {
         let id = plan.id(&format!("ip-{}", self.ip));
+        let mut prefix = self.prefix.clone();
+        if prefix.take_if(|prefix| prefix.parse() == Ok(0_u8)).is_some() {
+            let text = format!(
+                "{}: the netmask 0 is read as that of the network that the address is in",
+                self.ip
+            );
+            plan.say_here(Kind::Corrected, text);
+        }
+        let mut label = self.label.clone();
+        // an interface that is not named has at least one letter
+        let before = self.interface.as_ref().map_or(1, String::len) + ":".len();
+        if let Some(label) = label.take_if(|label| before + label.len() > LABEL_BYTES_MAX) {
+            let text = format!(
+                "{}: the label '{label}' is left out: with its interface it has more than {LABEL_BYTES_MAX} characters, which Linux refuses",
+                self.ip
+            );
+            plan.say_here(Kind::Left, text);
+        }
         let options = [
-            ("cidr_netmask", &self.prefix),
+            ("cidr_netmask", &prefix),
             ("nic", &self.interface),
             ("broadcast", &self.broadcast),
-            ("iflabel", &self.label),
+            ("iflabel", &label),
         ];
         let given = options.iter().filter_map(|(name, value)| Some((*name, (*value).clone()?)));
         plan.run(
@@ -36,6 +67,7 @@ impl Address {
                 .word("ocf:heartbeat:IPaddr2")
                 .option("ip", &self.ip)
                 .options(given)
+                .options(parameter)
                 .words(["op", "monitor", MONITOR])
                 .in_group(group),
         );
@@ -138,6 +170,13 @@ pub(crate) fn is_ip(word: &str) -> bool {
     word.parse::<IpAddr>().is_ok()
 }
 
+/// Says whether a word can be the name or the address of a host.
+pub(crate) fn is_host(word: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+    is_ip(word)
+        || (word.starts_with(|c: char| c.is_ascii_alphanumeric()) && word.chars().all(is_allowed))
+}
+
 /// Joins an address and a port.
 pub(crate) fn endpoint(ip: &str, port: &str) -> String {
     match ip.contains(':') {
@@ -206,8 +245,15 @@ pub(crate) fn form_cluster(
     place: &Place,
     plan: &mut Plan,
 ) {
-    let names = nodes.iter().map(|(name, _)| name);
-    plan.run(Command::for_hosts("host auth").words(names).words(["-u", "hacluster"]));
+    plan.at(place);
+    plan.has_nodes(nodes.len(), place);
+    let mut auth = Command::for_hosts("host auth");
+    for (node, addresses) in nodes {
+        // the name may not resolve
+        let address = addresses.first().filter(|address| *address != node);
+        auth = auth.word(node).options(address.map(|address| ("addr", address)));
+    }
+    plan.run(auth.words(["-u", "hacluster"]));
     let mut setup = Command::for_hosts("cluster setup").word(name);
     for (node, addresses) in nodes {
         setup = setup.word(node);

@@ -65,21 +65,26 @@ pub(crate) fn share(place: &Place, plan: &mut Plan) {
     let groups_of = |members: &[Member]| -> BTreeSet<String> {
         members.iter().map(|member| member.group.clone()).collect()
     };
-    let is_shared = |id: &String| {
-        let all = services.values().filter(|members| groups_of(members).len() > 1).flatten();
-        all.into_iter().any(|member| member.id == *id)
-    };
-    let before: Vec<_> = plan.commands.iter().map(new_member).collect();
-    let before: Vec<_> =
-        before.into_iter().map(|one| one.filter(|(id, _)| !is_shared(id))).collect();
+    let all = services.values().filter(|members| groups_of(members).len() > 1).flatten();
+    let shared_ids: BTreeSet<&String> = all.map(|member| &member.id).collect();
+    // the members that stay in each group, with the positions of their commands
+    let mut staying: BTreeMap<String, Vec<(usize, String)>> = BTreeMap::new();
+    for (at, command) in plan.commands.iter().enumerate() {
+        if let Some((id, group)) = new_member(command).filter(|(id, _)| !shared_ids.contains(id)) {
+            staying.entry(group).or_default().push((at, id));
+        }
+    }
     let mut doubles = BTreeSet::new();
     let mut shared = Vec::new();
     for (service, members) in &services {
+        if plan.is_full() {
+            return;
+        }
         let Some((first, others)) = members.split_first() else { continue };
         doubles.extend(others.iter().map(|other| other.at));
         let groups = groups_of(members);
         if groups.len() > 1 {
-            plan.commands[first.at] = Command::new("").words(first.words.clone()).word("clone");
+            plan.replace(first.at, Command::new("").words(first.words.clone()).word("clone"));
             let id = &first.id;
             let text = format!(
                 "{} {} had {service}: it now runs on all nodes, and each group runs only where {id} runs",
@@ -87,11 +92,14 @@ pub(crate) fn share(place: &Place, plan: &mut Plan) {
                 if groups.len() == 2 { "both" } else { "all" }
             );
             plan.say(Kind::Differs, place, text);
-            let earlier = members.iter().flat_map(|member| {
-                let of_group = before[..member.at].iter().flatten();
-                of_group.filter(|(_, group)| *group == member.group).map(|(id, _)| id.clone())
+            let last: BTreeMap<&String, usize> =
+                members.iter().map(|member| (&member.group, member.at)).collect();
+            let earlier = last.into_iter().flat_map(|(group, last)| {
+                staying.get(group).into_iter().flatten().take_while(move |(at, _)| *at < last)
             });
-            let earlier: Vec<String> = earlier.collect();
+            let mut earlier: Vec<&(usize, String)> = earlier.collect();
+            earlier.sort();
+            let earlier: Vec<String> = earlier.into_iter().map(|(_, id)| id.clone()).collect();
             if !earlier.is_empty() {
                 let text = format!(
                     "{id} now starts before {}, which stood before it: let it listen on all addresses, and have its files on each node",
@@ -102,9 +110,9 @@ pub(crate) fn share(place: &Place, plan: &mut Plan) {
             shared.push((format!("{}-clone", first.id), groups));
         }
     }
-    for at in doubles.into_iter().rev() {
-        plan.commands.remove(at);
-    }
+    plan.retain(|at, _| !doubles.contains(&at));
+    plan.at(place);
+    let mut emptied = BTreeSet::new();
     for (clone, group) in shared.iter().flat_map(|(c, groups)| groups.iter().map(move |g| (c, g))) {
         if plan.has_members(group) {
             let with = Command::new("constraint colocation add");
@@ -114,7 +122,8 @@ pub(crate) fn share(place: &Place, plan: &mut Plan) {
             plan.run(after.words([clone, "then", "start", group, "kind=Optional"]));
         } else if !plan.is_missing(group) {
             // the service was all that it had
-            plan.commands.retain(|command| !command.argv().contains(group));
+            emptied.insert(group);
         }
     }
+    plan.retain(|_, command| !command.argv().iter().any(|word| emptied.contains(word)));
 }

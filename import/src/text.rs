@@ -46,6 +46,7 @@ pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
     if without_numbers(&mut lines) {
         plan.say(Kind::Corrected, &place(0), "line numbers in front of the lines are left out");
     }
+    let mut folded = Vec::new();
     for line in &mut lines {
         if is_prompt(&line.text) {
             plan.say(Kind::Corrected, &place(line.number), "a prompt of a shell is left out");
@@ -53,15 +54,26 @@ pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
         }
         let plain = fold(&line.text);
         if plain != line.text {
-            plan.say(
-                Kind::Corrected,
-                &place(line.number),
-                "typographic or full-width characters are read as plain ones",
-            );
+            folded.push(line.number);
             line.text = plain;
         }
     }
+    if let [first, others @ ..] = folded.as_slice() {
+        let others = match others {
+            [] => String::new(),
+            [last] => format!(", also in line {last}"),
+            [.., last] => format!(", also in {} more lines up to line {last}", others.len()),
+        };
+        let text = format!("typographic or full-width characters are read as plain ones{others}");
+        plan.say(Kind::Corrected, &place(*first), text);
+    }
     lines
+}
+
+/// Returns the text of a file without indentation, empty lines and comment lines.
+pub(crate) fn without_layout(lines: &[Line]) -> String {
+    let texts = lines.iter().map(|line| line.text.trim());
+    texts.filter(|text| !text.is_empty() && !text.starts_with('#')).collect::<Vec<_>>().join("\n")
 }
 
 /// Strips a column of rising numbers that was copied along; says whether there was one.
@@ -88,10 +100,20 @@ fn without_numbers(lines: &mut [Line]) -> bool {
     true
 }
 
+/// Says whether a line was copied from a terminal along with the file.
 fn is_prompt(line: &str) -> bool {
+    const VIEWERS: [&str; 6] = ["cat ", "more ", "less ", "vi ", "vim ", "crm "];
     let line = line.trim_start();
-    (line.starts_with('[') && line.contains("]# "))
-        || (line.starts_with("root@") && line.contains("# "))
+    // a mail address with a comment has neither a directory nor a command
+    let is_of_root = line.split_once("# ").is_some_and(|(prompt, command)| {
+        prompt.starts_with("root@")
+            && (prompt.contains([':', '~', '/'])
+                || (!prompt.ends_with(char::is_whitespace)
+                    && VIEWERS.iter().any(|viewer| command.starts_with(viewer))))
+    });
+    (line.starts_with('[')
+        && line.split_once("]# ").is_some_and(|(prompt, _)| prompt.contains('@')))
+        || is_of_root
         || line.starts_with("$ cat ")
         || line.starts_with("# cat ")
         || line.trim() == "copy code"
@@ -207,7 +229,31 @@ pub(crate) fn without_comment<'a>(line: &'a str, marks: &[char]) -> &'a str {
 
 #[cfg(test)]
 mod tests {
-    use super::{decode, fold, shell_words, without_comment};
+    use super::{decode, fold, is_prompt, lines, shell_words, without_comment};
+    use crate::plan::Plan;
+
+    #[test]
+    fn a_mail_address_with_a_comment_is_no_prompt() {
+        for prompt in
+            ["root@lb1:~# cat a", "root@lb1 /etc # ls", "root@lb1# cat a", "[root@lb1 ~]# ls"]
+        {
+            assert!(is_prompt(prompt), "{prompt}");
+        }
+        for text in
+            ["root@localhost  # the administrator", "root@lb1# who: me", "[fd00::1]# a host"]
+        {
+            assert!(!is_prompt(text), "{text}");
+        }
+    }
+
+    #[test]
+    fn no_break_spaces_get_one_remark_for_the_file() {
+        let mut plan = Plan::default();
+        lines("f", "a\nb\u{a0}c\n\u{a0}d\n\u{a0}e\n".as_bytes(), &mut plan);
+        let [remark] = plan.remarks.as_slice() else { panic!("{:?}", plan.remarks) };
+        assert_eq!(remark.place.line, 2);
+        assert!(remark.text.ends_with("also in 2 more lines up to line 4"), "{remark:?}");
+    }
 
     #[test]
     fn files_of_other_systems_are_read() {

@@ -3,8 +3,10 @@
 //! `PCS.SETTINGS.crm_resource_exec` and its likes name programs to ask in place of the agents
 //! themselves; tests use them, so that results do not depend on what is installed.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use pcs::agent::AgentName;
 use pcs::metadata::{
@@ -18,6 +20,14 @@ pub(crate) struct Agents {
     crm_attribute: Option<PathBuf>,
     fenced: Option<PathBuf>,
     stonith_admin: Option<PathBuf>,
+    batch: Option<Arc<Mutex<Batch>>>,
+}
+
+/// The metadata that a batch of commands has read.
+#[derive(Debug, Default)]
+struct Batch {
+    metadata: BTreeMap<String, Result<AgentMetadata, NoMetadata>>,
+    failed_lookups: usize,
 }
 
 fn setting(name: &str) -> Option<PathBuf> {
@@ -93,17 +103,25 @@ impl Agents {
             crm_attribute: setting("crm_attribute"),
             fenced: setting("pacemaker_fenced"),
             stonith_admin: setting("stonith_admin"),
+            batch: None,
         }
     }
 
-    fn listed(&self, arguments: &[&str]) -> Option<Vec<String>> {
-        let program = self.crm_resource.as_ref()?;
-        Some(output(program, arguments).map(|text| lines(&text)).unwrap_or_default())
+    /// Returns a source for many commands: it reads the metadata of each agent once, and has no agent check parameters.
+    pub(crate) fn for_batch(&self) -> Self {
+        Self { batch: Some(Arc::default()), ..self.clone() }
     }
-}
 
-impl AgentSource for Agents {
-    fn metadata(&self, name: &AgentName) -> Result<AgentMetadata, NoMetadata> {
+    fn batch(&self) -> Option<MutexGuard<'_, Batch>> {
+        self.batch.as_ref()?.lock().ok()
+    }
+
+    /// Counts how often a batch has asked for an agent without metadata.
+    pub(crate) fn failed_lookups(&self) -> usize {
+        self.batch().map_or(0, |batch| batch.failed_lookups)
+    }
+
+    fn read_metadata(&self, name: &AgentName) -> Result<AgentMetadata, NoMetadata> {
         let full = name.to_string();
         let text = match &self.crm_resource {
             Some(program) => output(program, &["--show-metadata", &full]),
@@ -115,6 +133,21 @@ impl AgentSource for Agents {
             metadata.complete_fencing(self.options(OptionClass::Fencing));
         }
         Ok(metadata)
+    }
+
+    fn listed(&self, arguments: &[&str]) -> Option<Vec<String>> {
+        let program = self.crm_resource.as_ref()?;
+        Some(output(program, arguments).map(|text| lines(&text)).unwrap_or_default())
+    }
+}
+
+impl AgentSource for Agents {
+    fn metadata(&self, name: &AgentName) -> Result<AgentMetadata, NoMetadata> {
+        let Some(mut batch) = self.batch() else { return self.read_metadata(name) };
+        let known = batch.metadata.entry(name.to_string());
+        let metadata = known.or_insert_with(|| self.read_metadata(name)).clone();
+        batch.failed_lookups += usize::from(metadata.is_err());
+        metadata
     }
 
     fn standards(&self) -> Vec<String> {
@@ -148,6 +181,9 @@ impl AgentSource for Agents {
     }
 
     fn validate(&self, name: &AgentName, parameters: &[(String, String)]) -> Option<Validation> {
+        if self.batch.is_some() {
+            return None;
+        }
         let stand_in = if name.is_stonith() { &self.stonith_admin } else { &self.crm_resource };
         match stand_in {
             Some(program) => asked_validation(program, name, parameters),

@@ -1,5 +1,6 @@
 //! What a command has at hand: its options, the document, its output.
 
+use std::cell::RefCell;
 use std::io::Write as _;
 
 use cib::Element;
@@ -55,8 +56,23 @@ pub(crate) fn fail<T>(text: impl Into<String>) -> Cli<T> {
     Err(Failure::Text(text.into()))
 }
 
+thread_local! {
+    /// The messages that [`capture_errors`] collects.
+    static CAPTURED: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
+}
+
+/// Runs a function, and returns its messages for stderr instead of printing them.
+pub(crate) fn capture_errors<T>(run: impl FnOnce() -> T) -> (T, Vec<String>) {
+    let outer = CAPTURED.replace(Some(Vec::new()));
+    let value = run();
+    (value, CAPTURED.replace(outer).unwrap_or_default())
+}
+
 /// Prints to stderr.
 pub(crate) fn print_error(text: &str) {
+    if CAPTURED.with_borrow_mut(|all| all.as_mut().map(|all| all.push(text.to_owned()))).is_some() {
+        return;
+    }
     if cfg!(test) {
         // thousands of made-up lines are run; what they say would bury what a test says
         return;

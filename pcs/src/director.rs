@@ -12,7 +12,8 @@ use crate::resource::create::{self, Target};
 use crate::resource::group::{self, Place};
 use crate::resource::{delete, parent, primitives, update};
 
-const AGENT: &str = "ocf:systole:director";
+/// The agent of a director.
+pub const AGENT: &str = "ocf:systole:director";
 const ADDRESS_AGENT: &str = "ocf:heartbeat:IPaddr2";
 
 /// A new director.

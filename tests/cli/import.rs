@@ -152,3 +152,156 @@ fn files_that_one_includes_are_read_from_their_folder() {
         "{printed}"
     );
 }
+
+/// Returns the configuration without the version of the document.
+fn configuration(home: &Home) -> String {
+    home.document().split_once("<configuration").expect("a configuration").1.to_owned()
+}
+
+#[test]
+fn what_crmsh_allows_and_pcs_refuses_is_rewritten() {
+    let text = r#"primitive a ocf:pacemaker:Dummy
+primitive b ocf:pacemaker:Dummy
+primitive c ocf:pacemaker:Dummy
+primitive st stonith:fence_nowhere
+primitive st2 stonith:fence_nowhere
+xml <primitive id="x" class="ocf" provider="pacemaker" type="Dummy"/>
+group g a st b
+clone devices st2
+clone xs x
+order in-group Mandatory: a b
+order on-tag Mandatory: c both
+location l devices -inf: ser1
+tag both g xs
+location near both 5: ser1
+colocation together 5: both c
+fencing_topology ser1: st
+"#;
+    let home = Home::new();
+    home.write("crm.txt", text);
+    let printed = home.bare("import crm.txt");
+    assert!(!printed.contains("exit "), "{printed}");
+    assert!(printed.contains("crm.txt:10: 'in-group': the group 'g' has this order"), "{printed}");
+    assert!(printed.contains("\npcs resource group add g a b\n"), "{printed}");
+    assert!(printed.contains(" order set c set g xs sequential=false "), "{printed}");
+    assert!(printed.contains(" location add near-2 xs ser1 "), "{printed}");
+    assert!(printed.contains("\npcs constraint location add l st2 ser1 "), "{printed}");
+    let said = home.pcs("import crm.txt --apply --force");
+    assert!(said.starts_with("Configured by ") && !said.contains("refused"), "{said}");
+    assert!(home.document().contains(r#"<clone id="xs">"#), "{}", home.document());
+}
+
+#[test]
+fn a_refused_command_is_listed_with_its_line_and_not_printed() {
+    let home = Home::new();
+    home.write(
+        "crm.txt",
+        "primitive a ocf:test:Address ip=10.0.0.1\nprimitive b ocf:test:Address ip=10.0.0.2\ngroup g a b\n\
+         order backwards inf: b a\nprimitive twin ocf:test:Address ip=10.0.0.1\n\
+         primitive elsewhere ocf:other:Agent a=b\n",
+    );
+    let printed = home.pcs("import crm.txt");
+    for line in [4, 5] {
+        assert!(printed.contains(&format!("crm.txt:{line}: this command is refused")), "{printed}");
+    }
+    assert!(
+        !printed.contains("\npcs constraint order") && printed.ends_with("exit 1\n"),
+        "{printed}"
+    );
+    // an agent need not be installed where the commands are only printed
+    assert!(printed.contains("\npcs resource create elsewhere "), "{printed}");
+    let before = home.document();
+    assert!(home.pcs("import crm.txt --apply").ends_with("exit 1\n"));
+    assert_eq!(home.document(), before);
+    assert!(home.pcs("import crm.txt --apply --force").contains("Configured by 5 commands"));
+    let once = home.document();
+    assert!(home.pcs("import crm.txt --apply --force").contains("has this id already"));
+    assert_eq!(home.document(), once);
+}
+
+#[test]
+fn applying_gives_the_configuration_of_the_typed_commands() {
+    let crm = "primitive a ocf:pacemaker:Dummy\nprimitive b ocf:pacemaker:Dummy\nprimitive c ocf:pacemaker:Dummy\n\
+               primitive d ocf:pacemaker:Dummy\nprimitive e ocf:pacemaker:Dummy\n\
+               group g d b a c meta priority=1\nclone gs g\ncolocation k inf: e a\n\
+               location l e rule 5: defined x rule 7: defined y\n";
+    let balancer = "virtual=10.0.0.9:80\n real=10.0.0.11:80 gate\nvirtual=10.0.0.10:80\n real=10.0.0.11:80 gate\n";
+    let pings = "node ser1 ser2\nping 10.0.0.1\nping_group a 10.0.0.2\nping_group b 10.0.0.3\nrespawn root ipfail\n";
+    for files in [
+        &[("crm.txt", crm)][..],
+        &[
+            ("ha.cf", pings),
+            ("haresources", "ser1 10.0.0.8 10.0.0.9 10.0.0.7 10.0.0.6 ldirectord\nser2 10.0.0.5\n"),
+            ("ldirectord.cf", balancer),
+        ],
+    ] {
+        let names = files.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(" ");
+        let [typed, applied] = [Home::new(), Home::new()];
+        for home in [&typed, &applied] {
+            files.iter().for_each(|(name, text)| home.write(name, text));
+        }
+        let printed = typed.pcs(&format!("import {names}"));
+        let (_, commands) = printed.split_once("# Configure the service:").expect("commands");
+        typed.write("commands", commands);
+        let said = typed.shell(". ./commands");
+        assert!(!said.contains("Error"), "{said}");
+        let said = applied.pcs(&format!("import {names} --apply"));
+        assert_eq!(configuration(&applied), configuration(&typed), "{said}");
+    }
+}
+
+#[test]
+fn input_past_a_limit_is_refused_as_a_whole() {
+    let home = Home::new();
+    let rules =
+        format!("location l {{ {} }} {}", "r ".repeat(2_000), "rule 1: defined a ".repeat(100));
+    for (name, text, reason) in [
+        ("keepalived.conf", "# a remark\n".repeat(1_600_000), "limit of 16 MiB"),
+        ("keepalived.conf", "\n".repeat(1_000_001), "limit of 1000000 lines"),
+        ("keepalived.conf", "block {\n".repeat(33), ":33: more than 32 blocks are open"),
+        ("haresources", "a \\\n".repeat(10_002), ":1: exceeds the limit of 10000 continued"),
+        ("haresources", "a ".repeat(40_000), ":1: exceeds the limit of 64 KiB"),
+        ("crm.txt", "node a\nlocation l r rule 1: a eq \0\n".to_owned(), ":2: has a NUL"),
+        ("crm.txt", rules, ":1: the result exceeds the limit of 100000 commands"),
+    ] {
+        home.write(name, &text);
+        let said = home.pcs(&format!("import {name} --apply --force"));
+        assert!(
+            said.contains(reason) && said.ends_with("nothing was imported\nexit 1\n"),
+            "{said}"
+        );
+    }
+    home.write("k/keepalived.conf", "include ../k/keepalived.conf\ninclude *.part\n");
+    for number in 0..1_000 {
+        std::fs::write(home.path(&format!("k/{number}.part")), "").expect("a file");
+    }
+    assert!(home.bare("import k").contains("limit of 1000 files"));
+}
+
+#[test]
+fn routes_do_not_make_a_file_haresources_and_a_guess_is_reported() {
+    let home = Home::new();
+    let routes =
+        (1..9).map(|number| format!("10.{number}.0.0/16 via 192.0.2.254\n")).collect::<String>();
+    let text = format!(
+        "vrrp_instance a {{\ninterface eth0\nvirtual_ipaddress {{\n192.0.2.9\n}}\nvirtual_routes {{\n{routes}}}\n}}\n"
+    );
+    for name in ["keepalived.conf", "copy"] {
+        home.write(name, &text);
+        let printed = home.bare(&format!("import ser1={name}"));
+        assert!(
+            printed.contains("gateway=192.0.2.254") && !printed.contains("systemd:via"),
+            "{printed}"
+        );
+        assert_eq!(printed.contains(": read as keepalived.conf"), name == "copy", "{printed}");
+    }
+}
+
+#[test]
+fn a_named_address_replaces_a_name_that_gives_no_link() {
+    let home = Home::new();
+    home.write("ha.cf", "ucast eth1 10.0.9.2\nnode localhost 10.0.0.2\n");
+    let printed = home.bare("import ha.cf localhost=10.0.9.1 10.0.0.2=10.0.9.2");
+    assert!(printed.contains("pcs host auth localhost addr=10.0.9.1 "), "{printed}");
+    assert!(printed.contains("the cluster's only link"), "{printed}");
+}

@@ -5,6 +5,7 @@ use crate::world::{Told, World};
 
 pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_heartbeat_pair_with_ldirectord_moves_in", || World::tell(4, 1, heartbeat)),
+    ("a_heartbeat_pair_with_its_own_script_moves_in", || World::tell(2, 2, own_script)),
     ("a_keepalived_pair_with_virtual_servers_moves_in", || World::tell(4, 2, virtual_servers)),
     ("a_keepalived_pair_with_haproxy_moves_in", || World::tell(2, 1, proxy)),
 ];
@@ -58,6 +59,31 @@ fn heartbeat(world: &mut World) -> Told {
     serve(world, 2, 80, "ser3")?;
     world.crash(0)?;
     answered_by(world, &["ser3", "ser4"])
+}
+
+/// The script gets its arguments on the active node only, and the heartbeat link is a second link.
+fn own_script(world: &mut World) -> Told {
+    let script = "#!/bin/sh\necho \"$*\" >> /run/calls\ncase $3 in\nstart) touch /run/$1-$2;;\nstop) rm -f /run/$1-$2;;\n\
+                  status) [ -e /run/$1-$2 ] && echo running || echo not running;;\nesac\n";
+    for host in [0, 1] {
+        world.does(host, "mkdir -p /run/ha.d/resource.d")?;
+        world.host(host).write_file("/run/script", script)?;
+        world.does(host, "install /run/script /run/ha.d/resource.d/database")?;
+    }
+    write(world, "/run/ha.d/ha.cf", "deadtime 2\nucast eth1 172.25.1.2\nnode ser1 ser2\n")?;
+    write(world, "/run/ha.d/haresources", "ser1 172.25.0.100/24 database::shop::5432\n")?;
+    import(world, "/run/ha.d ser1=172.25.1.1 ser2=172.25.1.2", "database")?;
+    world.says(
+        0,
+        "cat /etc/corosync/corosync.conf",
+        &["ring0_addr: ser1", "ring1_addr: 172.25.1.1"],
+    )?;
+    world.says(0, "cat /run/calls", &["shop 5432 status", "shop 5432 start"])?;
+    world.does(1, "test ! -e /run/shop-5432")?;
+    world.does(0, "pcs node standby ser1")?;
+    world.started_on(1, "database", 1)?;
+    world.does(0, "test ! -e /run/shop-5432")?;
+    world.does(1, "test -e /run/shop-5432").map(drop)
 }
 
 fn virtual_servers(world: &mut World) -> Told {

@@ -12,28 +12,24 @@ pub(super) struct Clones(BTreeMap<String, String>);
 
 impl Clones {
     pub(super) fn of(objects: &[Object]) -> Self {
-        let members = |kind: &str, id: &str| -> Vec<&String> {
-            let object = objects.iter().find(|object| object.kind == kind && object.word(0) == id);
-            let words = object.map(|object| object.words.iter().skip(1)).into_iter().flatten();
-            words.take_while(|word| *word != "meta" && *word != "params").collect()
-        };
+        let groups = objects.iter().filter(|object| object.kind == "group");
+        let mut groups: BTreeMap<&str, &Object> =
+            groups.map(|group| (group.word(0), group)).collect();
         let mut outer = BTreeMap::new();
         for object in objects {
-            let id = object.word(0);
-            let inside = match object.kind.as_str() {
-                kind @ ("clone" | "ms" | "master") => members(kind, id),
+            let inside: Vec<&str> = match object.kind.as_str() {
+                "clone" | "ms" | "master" => object.members().collect(),
                 "bundle" => {
                     let at = object.words.iter().position(|word| word == "primitive");
-                    at.and_then(|at| object.words.get(at + 1)).into_iter().collect()
+                    at.map(|at| object.word(at + 1)).into_iter().collect()
                 }
                 _ => continue,
             };
-            for member in inside.into_iter().filter(|word| pair(word).is_none()) {
-                let of_group = members("group", member);
-                for name in of_group.into_iter().filter(|word| pair(word).is_none()) {
-                    outer.insert(name.clone(), id.to_owned());
+            for member in inside {
+                let of_group = groups.remove(member).into_iter().flat_map(Object::members);
+                for name in of_group.chain([member]) {
+                    outer.insert(name.to_owned(), object.word(0).to_owned());
                 }
-                outer.insert(member.clone(), id.to_owned());
             }
         }
         Self(outer)
@@ -44,10 +40,22 @@ impl Clones {
         let mut named = Object { words: Vec::new(), ..object.clone() };
         let mut said = BTreeSet::new();
         let mut resources = BTreeSet::new();
+        // behind the resources of a location stand a score and a node
+        let last = match object.kind.as_str() {
+            "location" if object.word(1).starts_with('{') => {
+                object.words.iter().position(|word| word.ends_with('}'))
+            }
+            "location" => Some(1),
+            _ => None,
+        };
         for (at, word) in object.words.iter().enumerate() {
             let core = word.trim_matches(BRACKETS);
             let name = core.split(':').next().unwrap_or_default();
-            if !is_resource(object, at) || name.is_empty() {
+            let is_resource = at > 0
+                && last.is_none_or(|last| at <= last)
+                && !word.ends_with(':')
+                && pair(word).is_none();
+            if !is_resource || name.is_empty() {
                 named.words.push(word.clone());
                 continue;
             }
@@ -78,20 +86,7 @@ impl Clones {
     }
 }
 
-/// Says whether a word of a constraint is a resource: no score, option or node.
-fn is_resource(object: &Object, at: usize) -> bool {
-    let word = object.word(at);
-    if at == 0 || word.ends_with(':') || pair(word).is_some() {
-        return false;
-    }
-    // behind the resources of a location stand a score and a node
-    let is_set = object.word(1).starts_with('{');
-    object.kind != "location"
-        || at == 1
-        || (is_set && !object.words[1..at].iter().any(|word| word.ends_with('}')))
-}
-
-const BRACKETS: [char; 6] = ['(', ')', '[', ']', '{', '}'];
+pub(super) const BRACKETS: [char; 6] = ['(', ')', '[', ']', '{', '}'];
 
 #[cfg(test)]
 mod tests {

@@ -1,9 +1,10 @@
 //! Constraints: where, with what and in which order resources run.
 
+use super::groups::Groups;
 use super::objects::Object;
 use super::resources::role;
 use super::{pair, rules};
-use crate::plan::{Command, Kind, Plan};
+use crate::plan::{Command, Kind, Plan, quote};
 
 /// Resources that stand together, with a role or an action.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -16,7 +17,7 @@ struct Set {
 }
 
 /// Creates a constraint.
-pub(super) fn create(object: &Object, plan: &mut Plan) {
+pub(super) fn create(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     if object.words.len() < 3 {
         let text = format!("{} '{}' names too little", object.kind, object.word(0));
         plan.say(Kind::Unread, &object.place, text);
@@ -24,7 +25,7 @@ pub(super) fn create(object: &Object, plan: &mut Plan) {
     }
     match object.kind.as_str() {
         "location" => location(object, plan),
-        "order" => order(object, plan),
+        "order" => order(object, groups, plan),
         "rsc_ticket" => ticket(object, plan),
         _ => colocation(object, plan),
     }
@@ -139,7 +140,7 @@ fn colocation(object: &Object, plan: &mut Plan) {
     plan.run(command.option("score", score).option("id", object.word(0)).options(options));
 }
 
-fn order(object: &Object, plan: &mut Plan) {
+fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     let first = object.word(1).strip_suffix(':');
     let kind = first.map(|kind| match score(kind) {
         Some(score) if score == "0" => "Optional".to_owned(),
@@ -148,12 +149,28 @@ fn order(object: &Object, plan: &mut Plan) {
     });
     let start = if first.is_some() { 2 } else { 1 };
     let (sets, options) = sets(object.words.iter().skip(start));
+    let group = match two(&sets) {
+        Some([(first, "" | "start"), (then, "" | "start")]) => groups.ordering(first, then),
+        Some([(first, "stop"), (then, "" | "stop")]) => groups.ordering(then, first),
+        _ => None,
+    };
+    if let Some(group) = group {
+        let text = format!("'{}': the group '{group}' has this order already", object.word(0));
+        plan.say(Kind::Left, &object.place, text);
+        return;
+    }
     let mut command = match two(&sets) {
         Some([(first, first_action), (second, second_action)]) => {
-            let action = |action: &str| if action.is_empty() { "start" } else { action }.to_owned();
-            Command::new("constraint order")
-                .words([action(first_action).as_str(), first, "then"])
-                .words([action(second_action).as_str(), second])
+            let first_action = if first_action.is_empty() { "start" } else { first_action };
+            // as in the schema, the second action defaults to the first one
+            let second_action = if second_action.is_empty() { first_action } else { second_action };
+            Command::new("constraint order").words([
+                first_action,
+                first,
+                "then",
+                second_action,
+                second,
+            ])
         }
         None => add_sets(Command::new("constraint order"), &sets, "action"),
     };
@@ -184,7 +201,8 @@ fn location(object: &Object, plan: &mut Plan) {
     if id.starts_with("cli-prefer-") || id.starts_with("cli-ban-") || id.starts_with("cli-standby-")
     {
         let text = format!(
-            "'{id}' is left from a move or a ban; if nobody needs it: pcs constraint delete {id}"
+            "'{id}' is left from a move or a ban; if nobody needs it: pcs constraint delete {}",
+            quote(id)
         );
         plan.say(Kind::Todo, &object.place, text);
     }
@@ -217,6 +235,9 @@ fn location(object: &Object, plan: &mut Plan) {
     }
     let rest: Vec<&str> = words.map(String::as_str).collect();
     for (number, subject) in subjects.iter().enumerate() {
+        if plan.is_full() {
+            return;
+        }
         let id = if number == 0 { id.to_owned() } else { format!("{id}-{}", number + 1) };
         if rest.first() == Some(&"rule") {
             rules::location(object, &id, subject, &options, &rest, plan);

@@ -47,7 +47,13 @@ pub(super) fn device(
     let mut params = Pairs::new();
     for (name, value) in &primitive.params {
         match names.iter().find(|(old, _)| old == name) {
-            Some((_, "")) => {}
+            Some(_)
+                if ["interface=lan", "interface=lanplus", "passwd_method=param"]
+                    .contains(&format!("{name}={value}").as_str()) => {}
+            Some((_, "")) => {
+                let text = format!("'{}': {fence_agent} has no {name}={value}", primitive.id);
+                plan.say(Kind::Unread, &primitive.place, text);
+            }
             Some((_, today)) => params.push(((*today).to_owned(), value.clone())),
             None => params.push((name.clone(), value.clone())),
         }

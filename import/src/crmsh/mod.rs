@@ -4,54 +4,59 @@ mod alerts;
 mod clones;
 mod constraints;
 mod fencing;
+mod groups;
 pub(crate) mod objects;
 mod resources;
 mod rights;
 mod rules;
 mod settings;
+mod tags;
+mod xml;
 
-use crate::plan::{Command, Kind, Plan};
+use crate::plan::{Command, Kind, Plan, quote};
 use crate::{File, Format};
 use objects::Object;
+
+/// The kinds of constraints.
+const CONSTRAINTS: [&str; 5] = ["location", "colocation", "collocation", "order", "rsc_ticket"];
 
 /// Imports each text.
 pub(crate) fn import(files: &[File], plan: &mut Plan) {
     for file in files.iter().filter(|file| file.format == Format::Crmsh) {
-        let objects = objects::read(file, plan);
-        let of = |kinds: &[&str]| -> Vec<&Object> {
-            objects.iter().filter(|object| kinds.contains(&object.kind.as_str())).collect()
-        };
-        for object in of(&["property", "rsc_defaults", "op_defaults"]) {
-            settings::set(object, plan);
-        }
-        // an object may name one that stands below it
-        resources::create(&objects, plan);
-        for object in of(&["node"]) {
-            node(object, plan);
-        }
-        let clones = clones::Clones::of(&objects);
-        for object in of(&["location", "colocation", "collocation", "order", "rsc_ticket"]) {
-            if let Some(object) = clones.named_in(object, plan) {
-                constraints::create(&object, plan);
+        let mut objects = objects::read(file, plan);
+        groups::free_fence_devices(&mut objects, plan);
+        let each = |kinds: &[&str], plan: &mut Plan, create: &dyn Fn(&Object, &mut Plan)| {
+            for object in objects.iter().filter(|object| kinds.contains(&object.kind.as_str())) {
+                if plan.is_full() {
+                    return;
+                }
+                plan.at(&object.place);
+                create(object, plan);
             }
-        }
-        for object in of(&["fencing_topology"]) {
-            fencing::levels(object, plan);
-        }
-        for object in of(&["tag"]) {
+        };
+        each(&["property", "rsc_defaults", "op_defaults"], plan, &settings::set);
+        // an object may name one that stands below it
+        each(&["xml"], plan, &xml::create_resource);
+        resources::create(&objects, plan);
+        each(&["node"], plan, &node);
+        each(&["tag"], plan, &|object, plan| {
             let id = object.word(0).trim_end_matches(':');
             let members = object.words.iter().skip(1).filter(|word| *word != ":");
             plan.run(Command::new("tag create").word(id).words(members));
-        }
-        for object in of(&["role"]) {
-            rights::role(object.word(0), object, plan);
-        }
-        for object in of(&["user", "acl_target", "acl_group"]) {
-            rights::user(object, plan);
-        }
-        for object in of(&["alert"]) {
-            alerts::create(object, plan);
-        }
+        });
+        let (clones, groups) = (clones::Clones::of(&objects), groups::Groups::of(&objects));
+        let tags = tags::Tags::of(&objects);
+        each(&CONSTRAINTS, plan, &|object, plan| {
+            let object = tags.written_out(object, plan);
+            if let Some(object) = object.and_then(|object| clones.named_in(&object, plan)) {
+                constraints::create(&object, &groups, plan);
+            }
+        });
+        each(&["xml"], plan, &xml::create_other);
+        each(&["fencing_topology"], plan, &fencing::levels);
+        each(&["role"], plan, &|object, plan| rights::role(object.word(0), object, plan));
+        each(&["user", "acl_target", "acl_group"], plan, &rights::user);
+        each(&["alert"], plan, &alerts::create);
         if objects.is_empty() {
             plan.say(Kind::Unread, &file.place(0), "has no object of crm");
         }
@@ -63,14 +68,22 @@ fn pair(word: &str) -> Option<(&str, &str)> {
     word.split_once('=').filter(|(name, _)| !name.is_empty())
 }
 
+/// Says whether a word is the id or the score in front of a set of values, as in `ID:`.
+fn is_label(word: &str) -> bool {
+    word.ends_with(':') && !word.contains('=')
+}
+
 /// `node [ID:] NAME[:KIND] [attributes a=b…] [utilization a=b…]`: its attributes; members come from the cluster.
 fn node(object: &Object, plan: &mut Plan) {
-    let mut words =
-        object.words.iter().filter(|word| !word.starts_with("$id=") && !word.ends_with(':'));
+    let mut words = object.words.iter().filter(|word| !word.starts_with("$id=") && !is_label(word));
     let Some(name) = words.next() else { return };
     let (name, kind) = name.split_once(':').unwrap_or((name, "member"));
+    if !["member", "normal", "remote"].contains(&kind) {
+        plan.say(Kind::Left, &object.place, format!("'{name}': there are no nodes of type {kind}"));
+    }
     if kind == "remote" {
-        let text = format!("remote node: 'pcs cluster node add-remote {name}' prepares it");
+        let text =
+            format!("remote node: 'pcs cluster node add-remote {}' prepares it", quote(name));
         plan.say(Kind::Todo, &object.place, text);
     }
     let mut command = "node attribute";
@@ -79,7 +92,7 @@ fn node(object: &Object, plan: &mut Plan) {
             None if word == "attributes" => command = "node attribute",
             None if word == "utilization" => command = "node utilization",
             Some(("standby", value)) => {
-                if ["on", "true", "yes"].contains(&value) {
+                if ["on", "true", "yes", "y", "1"].contains(&value.to_lowercase().as_str()) {
                     plan.run(Command::new("node standby").word(name));
                 }
             }

@@ -1,6 +1,7 @@
 //! The text of `crm configure show` as objects, each with its words.
 
 use crate::File;
+use crate::limits::{LINE_BYTES_MAX, long_line};
 use crate::plan::{Kind, Place, Plan};
 use crate::text::shell_words;
 
@@ -69,6 +70,14 @@ impl Object {
     pub(super) fn word(&self, number: usize) -> &str {
         self.words.get(number).map_or("", String::as_str)
     }
+
+    /// Returns the members of a group or clone.
+    pub(super) fn members(&self) -> impl Iterator<Item = &str> {
+        let words = self.words.iter().skip(1).map(String::as_str);
+        words
+            .take_while(|word| !["meta", "params"].contains(word))
+            .filter(|word| !word.contains('='))
+    }
 }
 
 /// Reads a file.
@@ -123,10 +132,12 @@ pub(crate) fn without_prompt(line: &str) -> &str {
 }
 
 fn object(place: Place, text: &str, plan: &mut Plan) -> Option<Object> {
-    if text.starts_with("xml ") {
-        let text = "an object in XML: add it with 'cibadmin --modify --allow-create --xml-text'";
-        plan.say(Kind::Todo, &place, text);
+    if text.len() > LINE_BYTES_MAX {
+        plan.say(Kind::Unread, &place, long_line());
         return None;
+    }
+    if let Some(xml) = text.strip_prefix("xml ") {
+        return Some(Object { place, kind: "xml".to_owned(), words: vec![xml.trim().to_owned()] });
     }
     let mut words = closed_up(shell_words(text));
     if words.is_empty() {

@@ -1,11 +1,11 @@
 //! Primitives, templates, groups, clones and bundles.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::fencing;
 use super::objects::Object;
 use super::pair;
-use crate::plan::{Command, Kind, Place, Plan};
+use crate::plan::{Command, Kind, Place, Plan, quote};
 
 type Pairs = Vec<(String, String)>;
 
@@ -48,15 +48,25 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
         let text = "a template: its settings are written into each resource that uses it";
         plan.say(Kind::Differs, &object.place, text);
     }
-    let mut primitives: Vec<Primitive> =
-        of(&["primitive"]).map(|object| primitive(object, &templates, plan)).collect();
-    for object in of(&["monitor"]) {
-        monitor(object, &mut primitives, plan);
-    }
     let bundles: BTreeMap<String, String> =
         of(&["bundle"]).filter_map(|object| bundle(object, plan)).collect();
-    for primitive in &primitives {
+    let mut monitors: BTreeMap<&str, Vec<&Object>> = BTreeMap::new();
+    for object in of(&["monitor"]) {
+        let id = object.word(0).split(':').next().unwrap_or_default();
+        monitors.entry(id).or_default().push(object);
+    }
+    for object in of(&["primitive"]) {
+        if plan.is_full() {
+            return;
+        }
+        let mut primitive = primitive(object, &templates, plan);
+        for object in monitors.remove(object.word(0)).unwrap_or_default() {
+            primitive.operations.push(monitor(object, plan));
+        }
         primitive.create(bundles.get(&primitive.id), plan);
+    }
+    for (id, object) in monitors.iter().flat_map(|(id, all)| all.iter().map(move |one| (id, one))) {
+        plan.say(Kind::Unread, &object.place, format!("there is no primitive '{id}'"));
     }
     for object in of(&["group"]) {
         let (members, meta) = members_and_meta(object, plan);
@@ -106,6 +116,18 @@ fn modern(name: &str) -> String {
     }
 }
 
+/// Returns a meta attribute with today's names.
+fn meta_attribute(name: &str, value: &str) -> (String, String) {
+    let name = modern(name);
+    let value = if name == "target-role" { role(value) } else { value };
+    (name, value.to_owned())
+}
+
+/// Returns the name in `$ID:NAME` or `$NAME`, with which crmsh gives a value an id.
+fn without_id(name: &str) -> &str {
+    name.strip_prefix('$').map_or(name, |rest| rest.split_once(':').map_or(rest, |(_, name)| name))
+}
+
 /// Returns the name that a role has today.
 pub(super) fn role(name: &str) -> &str {
     match name.to_lowercase().as_str() {
@@ -118,12 +140,23 @@ pub(super) fn role(name: &str) -> &str {
 }
 
 fn members_and_meta(object: &Object, plan: &mut Plan) -> (Vec<String>, Pairs) {
+    plan.at(&object.place);
     let mut members = Vec::new();
     let mut meta = Vec::new();
     for word in object.words.iter().skip(1) {
         match pair(word) {
-            Some((name, _)) if name.starts_with('$') || name == "description" => {}
-            Some((name, value)) => meta.push((modern(name), role(value).to_owned())),
+            Some(("$id" | "description", _)) => {}
+            Some(("$id-ref", name)) => {
+                let text =
+                    format!("'{}' uses the values of set '{name}': write them out", object.word(0));
+                plan.say(Kind::Unread, &object.place, text);
+            }
+            Some((name, value)) => meta.push(meta_attribute(without_id(name), value)),
+            None if word == "params" && object.words.last() != Some(word) => {
+                let text =
+                    format!("the params of '{}' are read as meta attributes", object.word(0));
+                plan.say(Kind::Differs, &object.place, text);
+            }
             None if ["meta", "params"].contains(&word.as_str()) => {}
             None => members.push(word.clone()),
         }
@@ -152,10 +185,15 @@ fn primitive(
     object.word(0).clone_into(&mut read.id);
     read.description = None;
     let mut section = "";
+    let mut given = BTreeSet::new();
     let mut own_operations: Vec<(String, Pairs)> = Vec::new();
     let mut words = object.words.iter().skip(2);
     while let Some(word) = words.next() {
-        match (word.as_str(), pair(word)) {
+        let named = |(name, value)| match name {
+            "$id" | "$id-ref" => (name, value),
+            _ => (without_id(name), value),
+        };
+        match (word.as_str(), pair(word).map(named)) {
             ("params" | "meta" | "utilization" | "operations", _) => section = word,
             ("op", _) => {
                 section = "op";
@@ -176,9 +214,13 @@ fn primitive(
                 let text = format!("'{}' uses the values of set '{name}': write them out", read.id);
                 plan.say(Kind::Unread, &object.place, text);
             }
-            (_, Some((name, _))) if name.starts_with('$') => {}
+            (_, Some(("$id", _))) => {}
             (_, Some(("description", text))) if !matches!(section, "params" | "op") => {
                 read.description = Some(text.to_owned());
+            }
+            (_, Some((name, _))) if section != "op" && !given.insert((section, name)) => {
+                let text = format!("'{}' has {name} twice: the first value counts", read.id);
+                plan.say(Kind::Left, &object.place, text);
             }
             (_, Some((name, value))) => match section {
                 "op" if !OPERATION.contains(&name) => {
@@ -191,7 +233,10 @@ fn primitive(
                         options.push((name.to_owned(), value.to_owned()));
                     }
                 }
-                "meta" => set(&mut read.meta, &modern(name), role(value)),
+                "meta" => {
+                    let (name, value) = meta_attribute(name, value);
+                    set(&mut read.meta, &name, &value);
+                }
                 "utilization" => set(&mut read.utilization, name, value),
                 _ => set(&mut read.params, name, value),
             },
@@ -231,6 +276,7 @@ fn full_name(agent: &str, place: &Place, plan: &mut Plan) -> String {
 
 impl Primitive {
     fn create(&self, bundle: Option<&String>, plan: &mut Plan) {
+        plan.at(&self.place);
         if self.agent.is_empty() {
             plan.lacks(&self.id, &self.place);
             return;
@@ -265,7 +311,8 @@ impl Primitive {
         if !has_monitor && !self.agent.starts_with("stonith:") {
             let text = format!(
                 "'{}' was not monitored: it is now, and recovered when it fails. To leave it alone: pcs resource op remove {} monitor",
-                self.id, self.id
+                self.id,
+                quote(&self.id)
             );
             plan.say(Kind::Differs, &self.place, text);
         }
@@ -277,21 +324,21 @@ impl Primitive {
 }
 
 /// `monitor R[:ROLE] INTERVAL[:TIMEOUT]`.
-fn monitor(object: &Object, primitives: &mut [Primitive], plan: &mut Plan) {
-    let (id, of_role) = object.word(0).split_once(':').unwrap_or((object.word(0), ""));
-    let Some(primitive) = primitives.iter_mut().find(|primitive| primitive.id == id) else {
-        plan.say(Kind::Unread, &object.place, format!("there is no primitive '{id}'"));
-        return;
-    };
+fn monitor(object: &Object, plan: &mut Plan) -> (String, Pairs) {
+    let (_, of_role) = object.word(0).split_once(':').unwrap_or_default();
+    for word in object.words.iter().skip(2) {
+        plan.say(Kind::Unread, &object.place, format!("'{word}' stands behind the interval"));
+    }
     let (interval, timeout) = object.word(1).split_once(':').unwrap_or((object.word(1), ""));
     let all = [("interval", interval), ("timeout", timeout), ("role", role(of_role))];
     let given = all.iter().filter(|(_, value)| !value.is_empty());
     let options = given.map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
-    primitive.operations.push(("monitor".to_owned(), options));
+    ("monitor".to_owned(), options)
 }
 
 /// Creates a bundle; returns the resource in it and its id.
 fn bundle(object: &Object, plan: &mut Plan) -> Option<(String, String)> {
+    plan.at(&object.place);
     let id = object.word(0);
     let mut command = Command::new("resource bundle create").word(id);
     let mut inside = None;

@@ -92,7 +92,13 @@ fn date<'a>(rest: &mut std::iter::Peekable<impl Iterator<Item = &'a str>>) -> Op
         values.push(word);
     }
     let of = |name: &str| values.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
+    let count = match operation {
+        "lt" | "gt" => 1,
+        _ if of("end").is_some() => 2,
+        _ => values.len(),
+    };
     match operation {
+        _ if values.len() > count => None,
         "lt" => Some(format!("date lt {}", time(of("end").or(values.first().copied())?))),
         "gt" => Some(format!("date gt {}", time(of("start").or(values.first().copied())?))),
         "in" | "in_range" => match (of("start"), of("end")) {

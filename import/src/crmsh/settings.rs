@@ -3,7 +3,7 @@
 use cib::upgrade::{Fate, fate_of_option};
 
 use super::objects::Object;
-use super::pair;
+use super::{is_label, pair};
 use crate::plan::{Command, Kind, Plan};
 
 /// Properties that the cluster sets by itself.
@@ -25,7 +25,7 @@ const OF_OPERATIONS: &str = "resource op defaults update";
 pub(super) fn set(object: &Object, plan: &mut Plan) {
     let mut settings: Vec<(&str, &str, &str)> = Vec::new();
     for word in &object.words {
-        if word.starts_with('$') || word.ends_with(':') {
+        if word.starts_with("$id=") || is_label(word) {
             continue;
         }
         if word == "rule" {
@@ -41,6 +41,9 @@ pub(super) fn set(object: &Object, plan: &mut Plan) {
             continue;
         };
         match object.kind.as_str() {
+            _ if name.starts_with('$') => {
+                plan.say(Kind::Unread, &object.place, format!("'{name}': write the values out"));
+            }
             "property" => settings.extend(property(name, value, object, plan)),
             "rsc_defaults" => settings.push((OF_RESOURCES, name, value)),
             _ => settings.push((OF_OPERATIONS, name, value)),

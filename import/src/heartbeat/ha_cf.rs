@@ -1,7 +1,9 @@
 //! ha.cf: nodes, links and times.
 
-use crate::plan::{Kind, Place, Plan};
-use crate::service::milliseconds;
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::plan::{Kind, Place, Plan, quote};
+use crate::service::{is_host, milliseconds};
 use crate::text::without_comment;
 use crate::{File, Format};
 
@@ -78,11 +80,36 @@ const fn known() -> [&'static str; 46] {
     all
 }
 
+/// Directives with one value. A later line replaces an earlier one.
+const SINGLE: [&str; 9] = [
+    "auto_failback",
+    "nice_failback",
+    "crm",
+    "pacemaker",
+    "cluster",
+    "watchdog",
+    "deadtime",
+    "initdead",
+    "deadping",
+];
+
+/// More nodes than a cluster can have.
+const NODES_MAX: usize = 256;
+
 /// Hosts outside the cluster that are pinged.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ping {
     pub(crate) place: Place,
     pub(crate) hosts: Vec<String>,
+    known: BTreeSet<String>,
+}
+
+impl Ping {
+    /// Adds the hosts that are new: the files of all nodes name the same hosts.
+    fn add(&mut self, hosts: &[&str]) {
+        let new = hosts.iter().filter(|host| self.known.insert((**host).to_owned()));
+        self.hosts.extend(new.map(|host| (*host).to_owned()));
+    }
 }
 
 /// What ha.cf says.
@@ -97,7 +124,7 @@ pub(crate) struct HaCf {
     /// Whether resources return to the node that haresources names.
     pub(crate) returns: bool,
     pub(crate) pings: Option<Ping>,
-    pub(crate) ping_groups: Vec<(String, Ping)>,
+    pub(crate) ping_groups: BTreeMap<String, Ping>,
     pub(crate) dampen_ms: Option<u64>,
     pub(crate) deadping: Option<Place>,
     /// Whether ipfail or pingd moves resources.
@@ -105,6 +132,8 @@ pub(crate) struct HaCf {
     pub(crate) multiplier: Option<u32>,
     pub(crate) has_fencing: bool,
     pub(crate) uses_pacemaker: bool,
+    /// The last value of each directive of [`SINGLE`], with its line.
+    values: BTreeMap<&'static str, (String, Place)>,
 }
 
 /// Reads all ha.cf; those of several nodes are one.
@@ -120,13 +149,14 @@ pub(crate) fn read(files: &[File], plan: &mut Plan) -> Option<HaCf> {
         initdead_ms: None,
         returns: true,
         pings: None,
-        ping_groups: Vec::new(),
+        ping_groups: BTreeMap::new(),
         dampen_ms: None,
         deadping: None,
         counts_hosts: false,
         multiplier: None,
         has_fencing: false,
         uses_pacemaker: false,
+        values: BTreeMap::new(),
     };
     for file in all {
         for line in &file.lines {
@@ -155,20 +185,48 @@ impl HaCf {
             plan.say(Kind::Left, place, format!("{directive}: {why}"));
             return;
         }
+        let values = without_remark(directive, values, place, plan);
+        if SINGLE.contains(&directive)
+            && let Some((earlier, line)) =
+                self.values.insert(directive, (first.to_owned(), place.clone()))
+            && earlier != first
+        {
+            plan.say(
+                Kind::Left,
+                &line,
+                format!("'{directive} {earlier}': {place} sets it to {first}"),
+            );
+        }
         let mut time = || {
-            let ms = time(directive, values, place, plan);
-            ms.filter(|ms| *ms > 0)
+            let mut ms = time(directive, values, place, plan);
+            if ms.take_if(|ms| *ms == 0).is_some() {
+                plan.say(Kind::Left, place, format!("{directive}: the time is 0"));
+            }
+            ms
         };
         match directive {
             "node" => {
                 for node in values {
+                    if self.nodes.len() == NODES_MAX {
+                        plan.say(Kind::Unread, place, format!("more than {NODES_MAX} nodes"));
+                        return;
+                    }
                     if !self.nodes.iter().any(|known| known.eq_ignore_ascii_case(node)) {
                         self.nodes.push((*node).to_owned());
                     }
                 }
             }
             "deadtime" => self.deadtime_ms = time().or(self.deadtime_ms),
-            "initdead" => self.initdead_ms = time().or(self.initdead_ms),
+            "initdead" => {
+                self.initdead_ms = time().or(self.initdead_ms);
+                if self.initdead_ms.is_some_and(|ms| ms < super::START_WAIT_MS) {
+                    plan.say(
+                        Kind::Left,
+                        place,
+                        "initdead: the cluster waits 20 s for the other nodes",
+                    );
+                }
+            }
             "deadping" => {
                 self.dampen_ms = time().or(self.dampen_ms);
                 self.deadping = Some(place.clone());
@@ -183,16 +241,23 @@ impl HaCf {
             "bcast" | "mcast" | "mcast6" | "ucast" | "ucast6" => {
                 self.links.push((place.clone(), format!("{directive} {}", values.join(" "))));
             }
+            "ping" | "ping_group" if values.len() <= usize::from(directive == "ping_group") => {
+                plan.say(Kind::Unread, place, format!("'{directive}' names no host"));
+            }
             "ping" => {
                 let ping = self.pings.get_or_insert_with(Ping::default);
                 ping.place = place.clone();
-                ping.hosts.extend(values.iter().map(|host| (*host).to_owned()));
+                ping.add(values);
             }
             "ping_group" => {
-                let hosts = values[1..].iter().map(|host| (*host).to_owned()).collect();
-                self.ping_groups.push((first.to_owned(), Ping { place: place.clone(), hosts }));
+                let ping = self.ping_groups.entry(first.to_owned()).or_default();
+                ping.place = place.clone();
+                ping.add(&values[1..]);
             }
             "respawn" => self.respawn(values, place, plan),
+            "crm" | "pacemaker" if yes(first).is_none() && first != "respawn" => {
+                plan.say(Kind::Unread, place, format!("'{directive} {first}': on or off?"));
+            }
             "crm" | "pacemaker" => {
                 self.uses_pacemaker |= yes(first) == Some(true) || first == "respawn";
             }
@@ -217,7 +282,9 @@ impl HaCf {
             "watchdog" => {
                 let text = format!(
                     "a watchdog can fence the nodes. With two nodes and no shared disk, a failure of the first node then \
-                     also resets the second one, and only an orderly stop is safe: pcs stonith sbd enable watchdog={first}"
+                     also resets the second one, and only an orderly stop is safe, so add a third node or a shared disk first: \
+                     pcs stonith sbd enable watchdog={}",
+                    quote(first)
                 );
                 plan.say(Kind::Todo, place, text);
             }
@@ -242,6 +309,28 @@ impl HaCf {
                     let at = values.iter().position(|word| *word == option)?;
                     values.get(at + 1).copied()
                 };
+                let is_read = |option: &[&str]| match option {
+                    ["-m", points] => points.parse::<u32>().is_ok(),
+                    ["-d", time] => milliseconds(time, 1_000.0).is_some(),
+                    _ => false,
+                };
+                let mut rest = &values[2..];
+                let mut others = Vec::new();
+                while let [word, behind @ ..] = rest {
+                    if rest.get(..2).is_some_and(is_read) {
+                        rest = &behind[1..];
+                    } else {
+                        others.push(*word);
+                        rest = behind;
+                    }
+                }
+                if !others.is_empty() {
+                    let text = format!(
+                        "'{}': of pingd's options only -m POINTS and -d TIME count",
+                        others.join(" ")
+                    );
+                    plan.say(Kind::Left, place, text);
+                }
                 self.multiplier = of("-m").and_then(|text| text.parse().ok());
                 self.dampen_ms =
                     of("-d").and_then(|text| milliseconds(text, 1_000.0)).or(self.dampen_ms);
@@ -253,6 +342,32 @@ impl HaCf {
             }
         }
     }
+}
+
+/// Returns the values of a directive without a remark that has no `#`.
+fn without_remark<'a>(
+    directive: &str,
+    values: &'a [&'a str],
+    place: &Place,
+    plan: &mut Plan,
+) -> &'a [&'a str] {
+    let hosts = |values: &[&str]| values.iter().take_while(|word| is_host(word)).count();
+    let count = match directive {
+        "node" | "ping" => hosts(values),
+        "ping_group" => 1 + hosts(&values[1..]),
+        "auto_failback" | "nice_failback" | "crm" | "pacemaker" | "cluster" | "watchdog"
+        | "autojoin" => 1,
+        "respawn" if values.get(1).is_some_and(|program| crate::base_name(program) == "ipfail") => {
+            2
+        }
+        _ => values.len(),
+    };
+    let (values, remark) = values.split_at(count);
+    if !remark.is_empty() {
+        let text = format!("'{}' is no value of '{directive}': read as a remark", remark.join(" "));
+        plan.say(Kind::Corrected, place, text);
+    }
+    values
 }
 
 /// Returns the directive that is meant.

@@ -25,8 +25,24 @@ impl Resource {
         let mut parts = word.split("::").map(str::to_owned);
         let script = parts.next().unwrap_or_default();
         let mut arguments: Vec<String> = parts.collect();
+        // the "::" in an IPv6 address separates nothing
+        if is_address(word) && !is_address(&script) {
+            return Self {
+                place: place.clone(),
+                script: "IPaddr".to_owned(),
+                arguments: vec![word.to_owned()],
+            };
+        }
+        let joined = arguments.join("::");
+        if script.to_lowercase().starts_with("ip")
+            && is_address(&joined)
+            && joined.contains("::")
+            && !is_address(&arguments[0])
+        {
+            arguments = vec![joined];
+        }
         // an address alone is one for IPaddr
-        if script.split('/').next().is_some_and(is_ip) {
+        if is_address(&script) {
             arguments.insert(0, script);
             return Self { place: place.clone(), script: "IPaddr".to_owned(), arguments };
         }
@@ -37,6 +53,19 @@ impl Resource {
     pub(crate) fn argument(&self, number: usize) -> Option<&str> {
         self.arguments.get(number).map(String::as_str).filter(|argument| !argument.is_empty())
     }
+}
+
+/// Says whether a word is an IP address, with or without further fields behind a `/`.
+fn is_address(word: &str) -> bool {
+    word.split('/').next().is_some_and(is_ip)
+}
+
+/// Says whether a word begins with an address, or with a name that a script or a unit can have.
+fn is_resource_name(word: &str) -> bool {
+    let name = word.split("::").next().unwrap_or_default();
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._@:/+".contains(c);
+    let has_start = name.starts_with(|c: char| c.is_ascii_alphanumeric() || "_/".contains(c));
+    is_address(word) || (has_start && !name.starts_with("//") && name.chars().all(is_allowed))
 }
 
 /// Reads the lines. `nodes` are those of ha.cf, if that is there.
@@ -56,11 +85,23 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
         }
         let is_open = text.trim_end().ends_with('\\');
         let words: Vec<&str> = text.trim_end().trim_end_matches('\\').split_whitespace().collect();
+        let (words, remark) =
+            words.split_at(words.iter().take_while(|word| is_resource_name(word)).count());
+        if let Some(word) = remark.first() {
+            // a remark does not look like a resource with arguments or like an address
+            let has_resource = remark.iter().any(|word| word.contains("::") || is_address(word));
+            let kind = if has_resource { Kind::Unread } else { Kind::Corrected };
+            let word = word.split("::").next().unwrap_or_default();
+            let text = format!(
+                "'{word}' cannot be a node or a script: the line from there on is read as a remark"
+            );
+            plan.say(kind, &place, text);
+        }
         let Some((first, rest)) = words.split_first() else {
             continues = is_open;
             continue;
         };
-        let is_resource = first.contains("::") || first.split('/').next().is_some_and(is_ip);
+        let is_resource = first.contains("::") || is_address(first);
         if !continues && is_resource && !groups.is_empty() {
             let text = "begins with a resource, not with a node: read as the end of the line above";
             plan.say(Kind::Corrected, &place, text);
@@ -70,7 +111,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
             words.iter().map(|word| Resource::read(word, &place)).collect()
         };
         match groups.last_mut().filter(|_| continues) {
-            Some(group) => group.resources.extend(resources(&words)),
+            Some(group) => group.resources.extend(resources(words)),
             None if is_resource => {
                 plan.say(
                     Kind::Unread,

@@ -4,6 +4,8 @@ pub(crate) mod ha_cf;
 mod haresources;
 mod scripts;
 
+use std::collections::BTreeSet;
+
 use crate::plan::{Command, Kind, Plan};
 use crate::service::{self, Mail};
 use crate::{File, Format, Names};
@@ -16,9 +18,12 @@ const STICKINESS: u32 = 100;
 /// What an outside host counts that answers: more than stickiness and preference together.
 const PER_HOST: u32 = 1_000;
 
+/// The time that the cluster waits for the other nodes by itself.
+const START_WAIT_MS: u64 = 20_000;
+
 /// Imports ha.cf, haresources and authkeys, if they are there. Returns the names of other files that haresources
 /// uses: what they say belongs to its groups.
-pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> Vec<String> {
+pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet<String> {
     for file in files.iter().filter(|file| file.format == Format::AuthKeys) {
         let text = "the cluster makes its own key, and the old one is not used";
         plan.say(Kind::Left, &file.place(0), text);
@@ -31,7 +36,12 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> Vec<Stri
         if settings.uses_pacemaker {
             let text = "'crm yes': haresources was not used. Import the text of 'crm configure show' as well";
             plan.say(Kind::Todo, &settings.place, text);
-            return Vec::new();
+            let pings = settings.pings.iter().chain(settings.ping_groups.values());
+            for place in pings.map(|ping| &ping.place).chain(&settings.deadping) {
+                let text = "with 'crm yes' the import does not ping these hosts: use a clone of ocf:pacemaker:ping";
+                plan.say(Kind::Todo, place, text);
+            }
+            return BTreeSet::new();
         }
         set_properties(settings, plan);
         if resources.is_empty() {
@@ -45,8 +55,13 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> Vec<Stri
     let mut groups = Vec::new();
     let stickiness =
         settings.as_ref().map(|settings| if settings.returns { 0 } else { STICKINESS });
-    let mut around =
-        Around { files, used: Vec::new(), mail: Mail::default(), stickiness, awaited: Vec::new() };
+    let mut around = Around {
+        files,
+        used: BTreeSet::new(),
+        mail: Mail::default(),
+        stickiness,
+        awaited: BTreeSet::new(),
+    };
     for file in resources {
         let known = settings.as_ref().map(|settings| settings.nodes.clone()).unwrap_or_default();
         if settings.is_none() {
@@ -75,31 +90,61 @@ fn form_cluster(settings: &HaCf, names: &Names, plan: &mut Plan) {
         plan.say(Kind::Unread, &settings.place, "names no node: add lines 'node NAME'");
         return;
     }
-    let nodes: Vec<(String, Vec<String>)> = settings
-        .nodes
-        .iter()
-        .map(|node| {
-            let known = names.iter().filter(|(_, name)| name.eq_ignore_ascii_case(node));
-            (node.clone(), known.map(|(address, _)| address.clone()).collect())
-        })
-        .collect();
-    if !plan.facts.has_cluster && nodes.iter().any(|(_, addresses)| addresses.is_empty()) {
-        for (place, what) in &settings.links {
-            let text = format!(
-                "{what}: the cluster uses the addresses that the nodes' names have; to use this link, name each node's address: 'pcs import NODE=ADDRESS … FILE…'"
-            );
-            plan.say(Kind::Todo, place, text);
+    let nodes = links(settings, names, plan);
+    service::form_cluster(&settings.name, &nodes, settings.deadtime_ms, &settings.place, plan);
+}
+
+/// Returns the nodes with the addresses of their links.
+///
+/// A named address is a link in addition to that of the node's name. If it were the only link, its loss would make
+/// both nodes start the service in the clients' network.
+fn links(settings: &HaCf, names: &Names, plan: &mut Plan) -> Vec<(String, Vec<String>)> {
+    let mut nodes: Vec<(String, Vec<String>)> = Vec::new();
+    let mut names_are_link = true;
+    for node in &settings.nodes {
+        let mut addresses = Vec::new();
+        for (address, name) in names.iter().filter(|(_, name)| name.eq_ignore_ascii_case(node)) {
+            let resolved = plan.facts.resolved.get(name);
+            names_are_link &= resolved.is_none_or(|own| !own.is_empty() && !own.contains(address));
+            addresses.push(address.clone());
+        }
+        nodes.push((node.clone(), addresses));
+    }
+    let count = nodes.iter().map(|(_, addresses)| addresses.len()).min().unwrap_or(0);
+    for (node, addresses) in &mut nodes {
+        for address in addresses.split_off(count) {
+            let text =
+                format!("{node}={address} is not used: name as many addresses for each node");
+            plan.say(Kind::Unread, &settings.place, text);
+        }
+        if count > 0 && names_are_link {
+            addresses.insert(0, node.clone());
         }
     }
-    service::form_cluster(&settings.name, &nodes, settings.deadtime_ms, &settings.place, plan);
+    let (kind, advice) = match count {
+        _ if plan.facts.has_cluster => (Kind::Left, "the cluster keeps its links"),
+        0 => (
+            Kind::Todo,
+            "the cluster uses the addresses that the nodes' names have; to add this link as a second one, name each node's address on it: 'pcs import NODE=ADDRESS … FILE…'",
+        ),
+        1 if !names_are_link => (
+            Kind::Todo,
+            "the named addresses are the cluster's only link, because the nodes' names give no other. If the clients use another network, the loss of this link starts the service on both nodes: name each node's address in that network, too",
+        ),
+        _ => (Kind::Left, "the cluster's links are those in 'pcs cluster setup'"),
+    };
+    for (place, what) in &settings.links {
+        plan.say(kind, place, format!("{what}: {advice}"));
+    }
+    nodes
 }
 
 fn set_properties(settings: &HaCf, plan: &mut Plan) {
     if !settings.has_fencing {
         plan.has_no_fencing(&settings.place);
     }
-    // the cluster waits 20 s for the other nodes by itself
-    if let Some(ms) = settings.initdead_ms.filter(|ms| *ms > 20_000) {
+    plan.at(&settings.place);
+    if let Some(ms) = settings.initdead_ms.filter(|ms| *ms > START_WAIT_MS) {
         let command = Command::for_cluster("property set");
         plan.run(command.option("dc-deadtime", service::duration(ms)));
     }
@@ -120,6 +165,10 @@ fn count_hosts(settings: &HaCf, groups: &[String], plan: &mut Plan) {
             plan.say(Kind::Left, &ping.place, text);
             continue;
         }
+        if plan.is_full() {
+            return;
+        }
+        plan.at(&ping.place);
         let is_group = attribute != "pingd";
         let id = plan.id(if is_group { &attribute } else { "ping" });
         let mut command = Command::new("resource create")

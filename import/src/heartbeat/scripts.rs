@@ -1,9 +1,11 @@
 //! What the scripts of haresources become.
 
+use std::collections::BTreeSet;
+
 use super::haresources::{Group, Resource};
 use super::{prefer, prefer_promotion};
 use crate::File;
-use crate::plan::{Command, Kind, Plan};
+use crate::plan::{Command, Kind, Plan, quote};
 use crate::service::{self, Address, MONITOR, Mail, is_ip, prefix};
 
 /// What the lines of haresources have in common.
@@ -11,12 +13,12 @@ use crate::service::{self, Address, MONITOR, Mail, is_ip, prefix};
 pub(super) struct Around<'a> {
     pub(super) files: &'a [File],
     /// Files whose virtual servers belong to a line.
-    pub(super) used: Vec<String>,
+    pub(super) used: BTreeSet<String>,
     pub(super) mail: Mail,
     /// How much each line stays where it is, if ha.cf says it.
     pub(super) stickiness: Option<u32>,
     /// Groups with a resource that a person must create.
-    pub(super) awaited: Vec<String>,
+    pub(super) awaited: BTreeSet<String>,
 }
 
 /// Parameters that always have the same value.
@@ -36,18 +38,23 @@ const AGENTS: [(&str, &str, &[&str], Fixed); 9] = [
     ("Delay", "ocf:heartbeat:Delay", &["startdelay", "stopdelay"], &[("mondelay", "0")]),
 ];
 
-const OTHERS: [&str; 10] = [
-    "IPaddr",
-    "IPaddr2",
-    "IPv6addr",
-    "drbddisk",
-    "ldirectord",
-    "LVSSyncDaemonSwap",
-    "MailTo",
-    "SendArp",
-    "OCF",
-    "drbdupper",
+/// Other scripts with a counterpart, and the number of their arguments.
+const OTHERS: [(&str, usize); 9] = [
+    ("IPaddr", 1),
+    ("IPaddr2", 1),
+    ("IPv6addr", 1),
+    ("drbddisk", 1),
+    ("ldirectord", 1),
+    ("LVSSyncDaemonSwap", 2),
+    ("MailTo", 2),
+    ("SendArp", usize::MAX),
+    ("OCF", 2),
 ];
+
+/// Returns the scripts with a counterpart, and the number of their arguments.
+fn known_scripts() -> impl Iterator<Item = (&'static str, usize)> {
+    AGENTS.iter().map(|(name, _, parameters, _)| (*name, parameters.len())).chain(OTHERS)
+}
 
 /// Creates the group of a line; returns the id of what moves as one, if there is anything.
 pub(super) fn create(line: &Group, around: &mut Around<'_>, plan: &mut Plan) -> Option<String> {
@@ -61,6 +68,7 @@ pub(super) fn create(line: &Group, around: &mut Around<'_>, plan: &mut Plan) -> 
             promoted.push(clone);
         }
     }
+    plan.at(&line.place);
     let has_members = if plan.has_members(&group) {
         true
     } else if around.awaited.contains(&group) {
@@ -101,11 +109,14 @@ pub(super) fn create(line: &Group, around: &mut Around<'_>, plan: &mut Plan) -> 
 
 /// Returns the script that is meant, whatever the case of its letters.
 fn script(resource: &Resource, plan: &mut Plan) -> String {
-    let known = AGENTS.iter().map(|(name, ..)| *name).chain(OTHERS);
+    let mut known = known_scripts().map(|(name, _)| name);
     let written = &resource.script;
-    match known.into_iter().find(|name| name.eq_ignore_ascii_case(written)) {
+    match known.find(|name| name.eq_ignore_ascii_case(written)) {
         // Debian's and Red Hat's unit has the name of the script
         Some("apache") if resource.arguments.is_empty() => written.clone(),
+        Some(name) if name != written && plan.facts.heartbeat_scripts.contains_key(written) => {
+            written.clone()
+        }
         Some(name) => {
             if name != written {
                 let text = format!("'{written}' is read as '{name}'");
@@ -127,6 +138,15 @@ fn one(
     let place = &resource.place;
     let first = resource.argument(0);
     let script = script(resource, plan);
+    plan.at(place);
+    let count = known_scripts().find(|(name, _)| *name == script).map(|(_, count)| count);
+    if let Some(count) =
+        count.filter(|count| resource.arguments.iter().skip(*count).any(|word| !word.is_empty()))
+    {
+        let text =
+            format!("'{script}': the arguments behind the first {count} have no counterpart");
+        plan.say(Kind::Unread, place, text);
+    }
     if let Some((_, agent, parameters, fixed)) = AGENTS.iter().find(|(name, ..)| *name == script)
         && first.is_some()
     {
@@ -180,7 +200,14 @@ fn one(
                 plan.say(Kind::Todo, place, text);
                 return None;
             };
-            around.used.push(file.name.clone());
+            if !around.used.insert(file.name.clone()) {
+                plan.say(
+                    Kind::Unread,
+                    place,
+                    format!("an earlier line has the virtual servers of {}", file.name),
+                );
+                return None;
+            }
             crate::ldirectord::create(file, around.files, Some(group), plan);
         }
         "LVSSyncDaemonSwap" => {
@@ -197,31 +224,59 @@ fn one(
             }
         }
         "OCF" => {
-            around.awaited.push(group.to_owned());
+            around.awaited.insert(group.to_owned());
             let (kind, name) =
                 (first.unwrap_or_default(), resource.argument(1).unwrap_or_default());
             let text = format!(
-                "agent {kind}: its parameters are in /etc/ha.d/conf/OCF/{kind}/{name}. Create it with 'pcs resource create {name} ocf:heartbeat:{kind} … group {group} --future'"
+                "agent {kind}: its parameters are in /etc/ha.d/conf/OCF/{kind}/{name}. Create it with 'pcs resource create {} ocf:heartbeat:{} … group {group} --future'",
+                quote(name),
+                quote(kind)
             );
             plan.say(Kind::Todo, place, text);
         }
-        name if resource.arguments.is_empty() => {
+        name if !is_own_script(name, resource, plan) => {
             if service::create(name, group, place, plan) {
                 let text = format!(
-                    "'{name}' is taken for the systemd unit of that name, which must not start with the machine: systemctl disable {name}"
+                    "'{name}' is taken for the systemd unit of that name, which must not start with the machine: systemctl disable {}",
+                    quote(name)
                 );
                 plan.say(Kind::Differs, place, text);
             }
         }
-        name => {
-            around.awaited.push(group.to_owned());
-            let text = format!(
-                "'{name}' with arguments is a script of your own: make it a systemd unit and add that with 'pcs resource create {name} systemd:… group {group} --future'"
-            );
-            plan.say(Kind::Unread, place, text);
-        }
+        name => own_script(name, resource, group, plan),
     }
     None
+}
+
+/// Says whether a resource needs its script: a unit takes no arguments, and Heartbeat looked into resource.d first.
+fn is_own_script(name: &str, resource: &Resource, plan: &Plan) -> bool {
+    // Heartbeat's own script of this name started the distribution's service
+    let is_in_resource_d = name != "apache" && plan.facts.heartbeat_scripts.contains_key(name);
+    !resource.arguments.is_empty() || name.contains('/') || is_in_resource_d
+}
+
+/// Creates a resource that calls a script as Heartbeat did.
+fn own_script(name: &str, resource: &Resource, group: &str, plan: &mut Plan) {
+    let script = plan.facts.heartbeat_scripts.get(name).map_or(name, String::as_str).to_owned();
+    let given = resource.arguments.iter().filter(|argument| !argument.is_empty());
+    let arguments = given.cloned().collect::<Vec<String>>().join(" ");
+    let id = plan.id(crate::base_name(name));
+    plan.run(
+        Command::new("resource create")
+            .words([&id, "ocf:systole:script"])
+            .option("script", &script)
+            .options(Some(("arguments", arguments)).filter(|(_, arguments)| !arguments.is_empty()))
+            .words(["op", "monitor", MONITOR])
+            .in_group(group),
+    );
+    let path = match script.starts_with('/') {
+        true => script,
+        false => format!("'{name}' in /etc/ha.d/resource.d or /etc/init.d"),
+    };
+    let text = format!(
+        "keep the script {path} on all nodes. Its 'status' must print 'running' or 'OK' only on a node where it is started"
+    );
+    plan.say(Kind::Todo, &resource.place, text);
 }
 
 fn drbd(resource: &Resource, plan: &mut Plan) -> Option<String> {
@@ -251,7 +306,11 @@ fn address(text: &str) -> Option<Address> {
     }
     for part in parts {
         if part.starts_with(|c: char| c.is_ascii_digit()) {
-            address.broadcast = Some(part.to_owned());
+            if !is_ip(part) || address.broadcast.replace(part.to_owned()).is_some() {
+                return None;
+            }
+        } else if !part.is_empty() && address.interface.is_some() {
+            return None;
         } else if let Some((interface, label)) = part.split_once(':') {
             address.interface = Some(interface.to_owned());
             address.label = Some(label.to_owned());

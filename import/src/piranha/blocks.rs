@@ -1,7 +1,11 @@
 //! lvs.cf as blocks of `key = value`.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+
 use crate::File;
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Kind, Place, Plan, quote};
+use crate::service::{is_ip, milliseconds, prefix};
 use crate::text::shell_words;
 
 /// Keys of the whole file.
@@ -72,13 +76,38 @@ pub(super) struct Block {
     pub(super) name: String,
     pub(super) values: Vec<(&'static str, Vec<String>, Place)>,
     pub(super) inside: Vec<Block>,
+    /// The keys whose values the import has asked for.
+    used: RefCell<BTreeSet<&'static str>>,
 }
 
 impl Block {
     /// Returns all values of a key.
     pub(super) fn all(&self, key: &str) -> &[String] {
         let found = self.values.iter().rev().find(|(known, ..)| *known == key);
+        self.used.borrow_mut().extend(found.map(|(key, ..)| *key));
         found.map_or(&[], |(_, values, _)| values.as_slice())
+    }
+
+    /// Returns the line of a key, or that of the block if the key is missing.
+    pub(super) fn place_of(&self, key: &str) -> &Place {
+        let found = self.values.iter().find(|(known, ..)| *known == key);
+        found.map_or(&self.place, |(.., place)| place)
+    }
+
+    /// Lists the values that the import has not asked for.
+    pub(super) fn report_unused(&self, plan: &mut Plan) {
+        let used = self.used.borrow();
+        for (key, _, place) in self.values.iter().filter(|(key, ..)| !used.contains(key)) {
+            plan.say(Kind::Left, place, format!("{key}: has no effect with the other settings"));
+        }
+    }
+
+    /// Returns a command line for a shell. A command in quotes is one value.
+    pub(super) fn command(&self, key: &str) -> String {
+        match self.all(key) {
+            [line] => line.clone(),
+            words => words.iter().map(|word| quote(word)).collect::<Vec<_>>().join(" "),
+        }
     }
 
     /// Returns the value of a key that is there.
@@ -210,5 +239,34 @@ fn value(open: &mut [Block], text: &str, place: &Place, plan: &mut Plan) {
         plan.say(Kind::Unread, place, format!("'{key}' has no value"));
         return;
     }
+    if let Some(expected) = expected_value(key, &values[0]) {
+        plan.say(Kind::Unread, place, format!("{key}: '{}' is not {expected}", values[0]));
+        return;
+    }
+    if let Some(at) = block.values.iter().position(|(known, ..)| *known == key) {
+        let (_, earlier, line) = block.values.remove(at);
+        if earlier != values {
+            plan.say(Kind::Left, &line, format!("{key}: line {} sets it again", place.line));
+        }
+    }
     block.values.push((key, values, place.clone()));
+}
+
+/// Describes the values of a key if this value is none of them.
+fn expected_value(key: &str, value: &str) -> Option<&'static str> {
+    let (is_valid, expected) = match key {
+        _ if value.is_empty() => return None,
+        "network" => (["nat", "direct", "tunnel"].contains(&value), "nat, direct or tunnel"),
+        "service" => (["lvs", "fos"].contains(&value), "lvs or fos"),
+        "protocol" => (["tcp", "udp"].contains(&value), "tcp or udp"),
+        "deadtime" | "timeout" | "reentry" => (milliseconds(value, 1_000.0).is_some(), "a time"),
+        "vip_nmask" | "nat_nmask" => (prefix("0.0.0.0", value).is_some(), "a netmask"),
+        "primary_private" | "backup_private" => (is_ip(value), "an address"),
+        "active" | "backup_active" | "heartbeat" | "syncdaemon" | "use_regex"
+        | "quiesce_server" => {
+            (["1", "yes", "on", "true", "0", "no", "off", "false"].contains(&value), "0 or 1")
+        }
+        _ => return None,
+    };
+    (!is_valid).then_some(expected)
 }

@@ -2,8 +2,10 @@
 
 mod blocks;
 
+use std::collections::BTreeMap;
+
 use crate::balancer::{Check, Server, VirtualServer, copy_connections};
-use crate::plan::{Command, Kind, Plan};
+use crate::plan::{Command, Kind, Plan, quote};
 use crate::service::{self, Address, duration, endpoint, milliseconds, prefix};
 use crate::{File, Format, Names, base_name};
 use blocks::Block;
@@ -38,7 +40,9 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         for (key, _, place) in &config.values {
             if let Some((_, why)) = LEFT.iter().find(|(name, _)| name == key) {
                 plan.say(Kind::Left, place, format!("{key}: {why}"));
+                config.all(key);
             } else if key.ends_with("active_cmd") {
+                config.all(key);
                 let when = if *key == "active_cmd" { "became" } else { "was no longer" };
                 let text = format!(
                     "{key}: it was called when a node {when} the active one. Make a systemd unit of what is started and stopped there, and add it with 'pcs resource create NAME systemd:NAME group GROUP --future'"
@@ -57,9 +61,12 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         plan.has_no_fencing(&file.place(0));
         let group = plan.id("piranha");
         create(&config, &group, plan);
+        plan.at(config.place_of("syncdaemon"));
         if config.is_on("syncdaemon") {
             copy_connections(config.get("syncd_iface"), config.get("syncd_id"), plan);
         }
+        config.report_unused(plan);
+        plan.at(&config.place);
         if !plan.has_members(&group) {
             plan.say(Kind::Unread, &file.place(0), "has no active service that could be read");
             continue;
@@ -81,41 +88,63 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
     let backup = config.get("backup").filter(|address| *address != "0.0.0.0");
     let token = config.get("deadtime").and_then(|text| milliseconds(text, 1_000.0));
     let place = &config.place;
-    let Some(backup) = backup.filter(|_| config.get("backup_active") != Some("0")) else {
+    let private = [config.get("primary_private"), config.get("backup_private")]
+        .map(|address| address.filter(|address| *address != "0.0.0.0"));
+    let is_active = config.get("backup_active").is_none() || config.is_on("backup_active");
+    let Some(backup) = backup.filter(|_| is_active) else {
+        plan.has_nodes(1, place);
         let text = "has no active backup: with one node nothing can move";
         plan.say(Kind::Todo, place, text);
         return names.get(primary).cloned();
     };
     let (Some(first), Some(second)) = (names.get(primary), names.get(backup)) else {
         let text = format!(
-            "how are the nodes called that have these addresses? 'pcs import NODE={primary} NODE={backup} {}'",
-            place.file
+            "how are the nodes called that have these addresses? 'pcs import NODE={} NODE={} {}'",
+            quote(primary),
+            quote(backup),
+            quote(&place.file)
         );
         plan.say(Kind::Todo, place, text);
         return names.get(primary).cloned();
     };
-    let addresses = |main: &str, private: &str| {
-        let private = config.get(private).filter(|address| *address != "0.0.0.0");
-        std::iter::once(main).chain(private).map(str::to_owned).collect::<Vec<String>>()
-    };
-    let nodes = [
-        (first.clone(), addresses(primary, "primary_private")),
-        (second.clone(), addresses(backup, "backup_private")),
-    ];
+    let mut nodes =
+        [(first.clone(), vec![primary.to_owned()]), (second.clone(), vec![backup.to_owned()])];
+    match private {
+        [Some(of_primary), Some(of_backup)] => {
+            nodes[0].1.push(of_primary.to_owned());
+            nodes[1].1.push(of_backup.to_owned());
+        }
+        [None, None] => {}
+        [of_primary, _] => {
+            let key = if of_primary.is_some() { "primary_private" } else { "backup_private" };
+            let text = format!("{key}: a second link needs an address of each node");
+            plan.say(Kind::Left, config.place_of(key), text);
+        }
+    }
     service::form_cluster("piranha", &nodes, token, place, plan);
     Some(first.clone())
 }
 
 /// Creates addresses, virtual servers and services in one group: they were on one node together.
 fn create(config: &Block, group: &str, plan: &mut Plan) {
-    let mut created = Vec::new();
-    let mut address = |words: &[String], mask: Option<&str>, plan: &mut Plan| {
-        let Some(ip) = words.first().filter(|ip| !created.contains(*ip)) else { return };
+    let mut created = BTreeMap::new();
+    let mut address = |block: &Block, key: &str, mask: &str, plan: &mut Plan| {
+        let (words, mask, place) = (block.all(key), block.get(mask), block.place_of(key));
+        let Some(ip) = words.first() else { return };
         if !service::is_ip(ip) {
-            plan.say(Kind::Unread, &config.place, format!("'{ip}' is no address"));
+            plan.say(Kind::Unread, place, format!("'{ip}' is no address"));
             return;
         }
-        created.push(ip.clone());
+        let settings = (words.get(1).cloned(), mask.map(str::to_owned));
+        if let Some(first) = created.get(ip) {
+            if *first != settings {
+                let text = format!("{ip} keeps the interface, label and netmask of its first line");
+                plan.say(Kind::Left, place, text);
+            }
+            return;
+        }
+        created.insert(ip.clone(), settings);
+        plan.at(place);
         let (interface, label) = match words.get(1).map(|text| text.split_once(':')) {
             Some(Some((interface, label))) => (Some(interface.to_owned()), Some(label.to_owned())),
             _ => (words.get(1).cloned(), None),
@@ -129,7 +158,7 @@ fn create(config: &Block, group: &str, plan: &mut Plan) {
         _ => "nat",
     };
     if forward == "nat" {
-        address(config.all("nat_router"), config.get("nat_nmask"), plan);
+        address(config, "nat_router", "nat_nmask", plan);
     }
     let wanted = match config.get("service") {
         Some("fos") => "failover",
@@ -145,12 +174,14 @@ fn create(config: &Block, group: &str, plan: &mut Plan) {
             plan.say(Kind::Left, &block.place, format!("'{}' was not active", block.name));
             continue;
         }
-        address(block.all("address"), block.get("vip_nmask"), plan);
+        address(block, "address", "vip_nmask", plan);
+        plan.at(&block.place);
         if wanted == "virtual" {
             virtual_server(block, forward, plan).create(Some(group), plan);
         } else {
             failover(block, group, plan);
         }
+        block.report_unused(plan);
     }
 }
 
@@ -244,7 +275,7 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
         plan.say(Kind::Differs, &block.place, "use_regex: 'expect' is read as plain text");
     }
     if block.get("send_program").is_some() {
-        let program = block.all("send_program").join(" ");
+        let program = block.command("send_program");
         let Some(expected) = expect else { return Check::new(format!("command:{program}")) };
         // the output had to be just this
         let quoted = expected.replace('\'', "'\"'\"'");
@@ -265,6 +296,11 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
         }
         return Check::new(if is_udp { "udp" } else { "tcp" });
     };
+    let mut lines = send.split("\\n").map(|line| line.trim_end_matches("\\r"));
+    if lines.any(|line| line.contains(": ")) {
+        let text = "send: the check requests the path, without the headers of this line";
+        plan.say(Kind::Differs, block.place_of("send"), text);
+    }
     let mut check = Check::new(format!("http:{path}"));
     match expect {
         // the text alone decided, whatever the status
@@ -296,7 +332,8 @@ fn failover(block: &Block, group: &str, plan: &mut Plan) {
     let Some(name) = name else {
         let text = format!(
             "'{}' is started by a command of its own: make it a systemd unit, and add it with 'pcs resource create {} systemd:… group {group} --future'",
-            block.name, block.name
+            block.name,
+            quote(&block.name)
         );
         plan.say(Kind::Unread, &block.place, text);
         return;
@@ -307,7 +344,15 @@ fn failover(block: &Block, group: &str, plan: &mut Plan) {
         let text = format!("'{}': systemd stops it; stop_cmd is not run", block.name);
         plan.say(Kind::Differs, &block.place, text);
     }
-    if ["send", "expect", "send_program"].iter().any(|key| block.get(key).is_some()) {
+    for server in &block.inside {
+        plan.say(
+            Kind::Left,
+            &server.place,
+            format!("'{}': a failover service has no servers", server.name),
+        );
+    }
+    let checks = ["send", "expect", "send_program"].map(|key| block.get(key));
+    if checks.iter().any(Option::is_some) {
         let text =
             format!("'{}': systemd tells whether it runs, its answers are not checked", block.name);
         plan.say(Kind::Differs, &block.place, text);

@@ -1,6 +1,12 @@
 //! `pcs import`: the files of other cluster and load-balancer programs as commands of pcs.
 
 mod files;
+mod keys;
+mod store;
+mod trial;
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 
 use cib::Element;
 use client::hosts;
@@ -10,9 +16,9 @@ use pcs::agent::AgentName;
 use pcs::metadata::AgentSource as _;
 use serde_json::json;
 
-use crate::arguments::{Arguments, NoArguments};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::plan::Planning;
+use trial::{Conditions, Trial};
 
 /// Runs `pcs import FILE… [--plan | --apply]`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -28,20 +34,83 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             answer => answer.unwrap_or(true),
         };
         facts.services = services(context);
+        let script_user = nix::unistd::User::from_name("keepalived_script").ok().flatten();
+        facts.script_user = script_user.map(|user| user.name);
+        let address = AgentName::parse("ocf:heartbeat:IPaddr2");
+        let address = address.and_then(|name| context.agents.metadata(&name).ok());
+        facts.address_checks_link =
+            address.is_some_and(|agent| agent.parameter("check_link_status").is_some());
     }
-    let plan = import::import(&sources, &facts);
-    if !context.has("--apply") && !context.is_plan() {
+    let mut plan = import::import(&sources, &facts);
+    if let Some(reason) = plan.refusal_reason() {
+        return fail(format!("{}: {}; nothing was imported", reason.place, reason.text));
+    }
+    let applies = context.has("--apply") || context.is_plan();
+    let current = configuration(context, facts.has_cluster, applies)?;
+    let conditions = Conditions {
+        asks_cluster: context.is_live() && current.is_some(),
+        needs_kernel: context.is_live() && applies,
+        needs_agents: applies,
+    };
+    let is_new = current.is_none();
+    let mut before = current.unwrap_or_else(|| new_cluster(&plan));
+    let (mut commands, mut notes) = commands_for(&before, &plan, conditions);
+    let mut trial = trial::run(context, &before, &commands, conditions);
+    let refused = trial.refusals.keys().map(|number| &plan.commands[*number]);
+    // the commands behind such a command would change a resource that is not theirs
+    let is_taken =
+        |command: &&Command| command.created_id().is_some_and(|id| pcs::ids::exists(&before, id));
+    let taken = refused.clone().find(is_taken).map(Command::shown);
+    let first_refused = refused.map(Command::shown).next();
+    plan.set_aside(&trial.refusals);
+    if !applies {
         if !context.as_json(|| as_json(&plan))? {
             context.stdout.push_str(&plan.to_text());
         }
         return if plan.is_incomplete() { Err(Failure::Exit(1)) } else { Ok(()) };
     }
-    if plan.is_incomplete() && !context.force() {
+    if taken.is_some() || (plan.is_incomplete() && !context.force()) {
         print_error(plan.remarks_text().trim_end());
-        return fail("Some lines were not understood, use --force to override");
+        let advice = "Some lines were not understood, use --force to override";
+        return fail(match (taken, first_refused) {
+            (Some(command), _) => {
+                format!("The cluster has this id already; nothing was configured: {command}")
+            }
+            (None, Some(command)) => {
+                format!("This command was refused; nothing was configured: {command}\n{advice}")
+            }
+            (None, None) => advice.to_owned(),
+        });
     }
-    form_cluster(context, &plan)?;
-    configure(context, &plan)?;
+    if !context.is_plan() {
+        check_agents(context, &before, &trial.document)?;
+    }
+    if is_new {
+        form_cluster(context, &plan)?;
+        before = context.cib()?;
+        let conditions = Conditions { asks_cluster: true, ..conditions };
+        (commands, notes) = commands_for(&before, &plan, conditions);
+        trial = trial::run(context, &before, &commands, conditions);
+        if let Some((number, reason)) = trial.refusals.first_key_value() {
+            let command = plan.commands[*number].shown();
+            return fail(format!(
+                "{reason}\nThis command was refused; nothing was configured: {command}"
+            ));
+        }
+    }
+    let Trial { document, refusals, warnings } = trial;
+    for message in warnings.iter().chain(&notes) {
+        print_error(message);
+    }
+    // one change for all commands: nothing is done by halves
+    context.push(&before, &document)?;
+    if !context.is_plan() {
+        context.stdout.clear();
+        context.print(&format!(
+            "Configured by {} commands; see 'pcs config'",
+            commands.len() - refusals.len()
+        ));
+    }
     // what is left to do is read last
     if !plan.remarks.is_empty() {
         print_error(plan.remarks_text().trim_end());
@@ -72,7 +141,7 @@ fn as_json(plan: &Plan) -> serde_json::Value {
 }
 
 /// Returns what can start services on this host. Where systemd does not run, scripts do before its units.
-fn services(context: &Context) -> std::collections::BTreeSet<String> {
+fn services(context: &Context) -> BTreeSet<String> {
     let scripts = context.agents.agents("lsb");
     let has_systemd = context.agents.standards().iter().any(|standard| standard == "systemd");
     let mut units = context.agents.agents("systemd");
@@ -81,22 +150,57 @@ fn services(context: &Context) -> std::collections::BTreeSet<String> {
     units.chain(scripts.iter().map(|name| format!("lsb:{name}"))).collect()
 }
 
-/// Forms the cluster, unless it is there or only a file is to change.
-fn form_cluster(context: &mut Context, plan: &Plan) -> Cli {
-    if !context.is_live() || context.is_plan() || context.is_running()? {
-        return Ok(());
+/// Reads the configuration that the import adds to; none if there is no cluster yet.
+fn configuration(context: &mut Context, has_cluster: bool, applies: bool) -> Cli<Option<Element>> {
+    if context.is_live() && !has_cluster && !context.is_plan() {
+        return Ok(None);
     }
+    if applies {
+        return context.cib().map(Some);
+    }
+    // Printing creates no file, and needs no rights on the cluster.
+    let own = context.planning.replace(Planning::default());
+    let document = context.cib().ok();
+    context.planning = own;
+    Ok(document)
+}
+
+/// Returns the configuration that the cluster of a plan has when it is formed.
+fn new_cluster(plan: &Plan) -> Element {
+    let mut document = cib::edit::empty();
+    let commands: Vec<Vec<String>> = plan.commands.iter().map(Command::argv).collect();
+    let setup = commands.iter().find(|words| words[..2] == ["cluster", "setup"]);
+    let names: BTreeSet<&String> = match setup {
+        Some(words) => words.iter().skip(3).take_while(|word| *word != "totem").collect(),
+        // a person forms the cluster, with the nodes that the fencing levels name
+        None => {
+            let levels = commands.iter().filter(|words| words[..2] == ["stonith", "level"]);
+            levels.filter_map(|words| words.get(4)).collect()
+        }
+    };
+    let nodes = document.child_or_insert("configuration").child_or_insert("nodes");
+    for (id, name) in (1_usize..).zip(names.iter().filter(|word| !word.contains(['=', '%']))) {
+        nodes.push(Element::new("node").with("id", id.to_string()).with("uname", name));
+    }
+    document
+}
+
+/// Forms the cluster.
+fn form_cluster(context: &mut Context, plan: &Plan) -> Cli {
     let known = hosts::known_hosts()?.known_hosts;
     for command in plan.commands.iter().filter(|command| command.scope == Scope::Hosts) {
         let words = command.argv();
         if let [host, auth, nodes @ .., _, _] = words.as_slice()
             && [host, auth] == ["host", "auth"]
-            && nodes.iter().all(|node| known.contains_key(node))
+            && nodes.iter().all(|node| node.starts_with("addr=") || known.contains_key(node))
         {
             continue;
         }
         print_error(&command.shown());
-        carry_out(context, command)?;
+        // never forced: a node that is in another cluster stays there
+        if !trial::carry_out(context, &words, true, false) {
+            return fail(format!("This command was refused: {}", command.shown()));
+        }
         if !context.flush() {
             return Err(Failure::Exit(1));
         }
@@ -105,47 +209,21 @@ fn form_cluster(context: &mut Context, plan: &Plan) -> Cli {
     Ok(())
 }
 
-/// Carries out all commands on a copy of the configuration, and then makes one change of it: nothing is done by halves.
-fn configure(context: &mut Context, plan: &Plan) -> Cli {
-    let is_plan = context.is_plan();
-    let before: Element = context.cib()?;
-    if !is_plan {
-        context.planning = Some(Planning::of(before.clone()));
-    }
-    let (mut commands, kept) = commands_for(&before, plan);
-    if let Err(why) = Synchronisation::is_possible()
-        && context.is_live()
-    {
-        let is_lost = |command: &mut Command| {
-            command.argv().iter().any(|word| word == "ocf:systole:connections")
-        };
-        for command in commands.extract_if(.., is_lost) {
-            print_error(&format!(
-                "Not run, because {why}; connections do not survive the loss of a director:\n  {}\n",
-                command.shown()
-            ));
-        }
-    }
-    for command in &commands {
-        carry_out(context, command)?;
-    }
-    if !kept.is_empty() {
-        let lines: Vec<String> = kept.iter().map(Command::shown).collect();
-        print_error(&format!(
-            "Not run, because the cluster has its own settings, or does not have the node:\n  {}\n",
-            lines.join("\n  ")
-        ));
-    }
-    if is_plan {
-        return Ok(());
-    }
-    let after = context.planning.take().and_then(|planning| planning.document);
-    let after = after.unwrap_or_else(|| before.clone());
-    context.stdout.clear();
-    check_agents(context, &before, &after)?;
-    context.push(&before, &after)?;
-    context.print(&format!("Configured by {} commands; see 'pcs config'", commands.len()));
-    Ok(())
+/// Returns the parameters of a resource.
+fn parameters(resource: &Element) -> Vec<(String, String)> {
+    let pairs = resource.children_named("instance_attributes").flat_map(Element::children);
+    pairs
+        .filter_map(|pair| Some((pair.get("name")?.to_owned(), pair.get("value")?.to_owned())))
+        .collect()
+}
+
+/// Returns the network of an address as the leading `length` bits.
+fn network(ip: IpAddr, length: u32) -> (bool, u32, u128) {
+    let bits = match ip {
+        IpAddr::V4(ip) => u128::from(ip.to_bits()) << 96,
+        IpAddr::V6(ip) => ip.to_bits(),
+    };
+    (ip.is_ipv4(), length, bits.checked_shr(128_u32.saturating_sub(length)).unwrap_or(0))
 }
 
 /// Refuses resources whose agents lack something on this host, unless that is forced: the cluster would only say so after
@@ -154,19 +232,34 @@ fn check_agents(context: &mut Context, before: &Element, after: &Element) -> Cli
     if !context.is_live() {
         return Ok(());
     }
+    let known = pcs::ids::all(before);
+    let new = || {
+        cib::resources::primitives(after)
+            .filter(|new| !known.contains(new.id().unwrap_or_default()))
+    };
+    let is_address = |resource: &Element| AgentName::of(resource).kind == "IPaddr2";
+    let floating = new().filter(|resource| is_address(resource)).filter_map(|address| {
+        let value = |name| pcs::nvset::value(address, "instance_attributes", name);
+        let length = value("cidr_netmask").and_then(|length| length.parse().ok());
+        Some(network(value("ip")?.parse().ok()?, length.unwrap_or(128)))
+    });
+    let floating: BTreeSet<_> = floating.collect();
+    let is_floating = |ip: IpAddr| (1..=128).any(|length| floating.contains(&network(ip, length)));
     let mut missing = Vec::new();
-    for resource in cib::resources::primitives(after) {
-        let id = resource.id().unwrap_or_default();
-        if pcs::resource::find(before, id).is_some() {
+    for resource in new() {
+        let (id, agent) = (resource.id().unwrap_or_default(), AgentName::of(resource));
+        let pairs = parameters(resource);
+        // The agent of a route cannot accept a source or gateway whose floating address is not up yet.
+        let mut addresses = pairs.iter().filter_map(|(_, value)| value.parse().ok());
+        if agent.is_remote() || (!is_address(resource) && addresses.any(is_floating)) {
             continue;
         }
-        let pairs = resource.children_named("instance_attributes").flat_map(Element::children);
-        let pairs = pairs
-            .filter_map(|pair| Some((pair.get("name")?.to_owned(), pair.get("value")?.to_owned())));
-        let agent = AgentName::of(resource);
-        let answer = context.agents.validate(&agent, &pairs.collect::<Vec<_>>());
-        if let Some(answer) = answer.filter(|answer| !answer.is_installed) {
-            missing.push(format!("  {id} ({agent}): {}", answer.output.join(", ")));
+        let Some(answer) = context.agents.validate(&agent, &pairs) else { continue };
+        let text = format!("{id} ({agent}): {}", answer.output.join(", "));
+        if !answer.is_installed {
+            missing.push(format!("  {text}"));
+        } else if !answer.valid {
+            context.warn(&text);
         }
     }
     if missing.is_empty() {
@@ -182,15 +275,30 @@ fn check_agents(context: &mut Context, before: &Element, after: &Element) -> Cli
     ))
 }
 
-/// Returns the commands that change this configuration, and those that do not run. Settings of the whole cluster stay as
+/// Returns the commands that change this configuration with their numbers, and notes on those that do not run. Settings of the whole cluster stay as
 /// they are where resources run already, or where somebody chose them; so does fencing that works.
-fn commands_for(before: &Element, plan: &Plan) -> (Vec<Command>, Vec<Command>) {
+fn commands_for(
+    before: &Element,
+    plan: &Plan,
+    conditions: Conditions,
+) -> (Vec<(usize, Command)>, Vec<String>) {
     let has_resources = cib::resources::primitives(before).next().is_some();
     let can_fence = pcs::resource::config::can_fence(before);
     let nodes = pcs::node::nodes(before);
-    let (mut run, mut kept) = (Vec::new(), Vec::new());
-    for command in plan.commands.iter().filter(|command| command.scope != Scope::Hosts) {
+    let (mut run, mut kept, mut notes) = (Vec::new(), Vec::new(), Vec::new());
+    let commands = plan.commands.iter().enumerate();
+    for (number, command) in commands.filter(|(_, command)| command.scope != Scope::Hosts) {
         let argv = command.argv();
+        if conditions.needs_kernel
+            && argv.iter().any(|word| word == "ocf:systole:connections")
+            && let Err(why) = Synchronisation::is_possible()
+        {
+            notes.push(format!(
+                "Not run, because {why}; connections do not survive the loss of a director:\n  {}\n",
+                command.shown()
+            ));
+            continue;
+        }
         let words: Vec<&str> = argv.iter().map(String::as_str).collect();
         let section = match words.as_slice() {
             // a file may have no nodes yet
@@ -203,7 +311,7 @@ fn commands_for(before: &Element, plan: &Plan) -> (Vec<Command>, Vec<Command>) {
             _ => "op_defaults",
         };
         if command.scope != Scope::Cluster {
-            run.push(command.clone());
+            run.push((number, command.clone()));
             continue;
         }
         let [stay, change] = command.split(|name| {
@@ -212,40 +320,20 @@ fn commands_for(before: &Element, plan: &Plan) -> (Vec<Command>, Vec<Command>) {
                 || (can_fence && name == "stonith-enabled")
         });
         kept.extend(stay);
-        run.extend(change);
+        run.extend(change.map(|change| (number, change)));
     }
-    (run, kept)
+    if !kept.is_empty() {
+        let lines: Vec<String> = kept.iter().map(Command::shown).collect();
+        notes.push(format!(
+            "Not run, because the cluster has its own settings, or does not have the node:\n  {}\n",
+            lines.join("\n  ")
+        ));
+    }
+    (run, notes)
 }
 
 /// Says whether a section has an option of this name.
 fn is_set(cib: &Element, section: &str, name: &str) -> bool {
     let mut all = cib.at(&["configuration", section]).into_iter().flat_map(Element::descendants);
     all.any(|pair| pair.name() == "nvpair" && pair.get("name") == Some(name))
-}
-
-/// Runs a command as if it had been typed with the options of this one.
-fn carry_out(context: &mut Context, command: &Command) -> Cli {
-    let argv = command.argv();
-    let mut arguments = match Arguments::parse(&argv) {
-        Ok(arguments) => arguments,
-        Err(NoArguments::Unknown(error)) => return fail(error),
-        Err(NoArguments::Repeated(option)) => return fail(format!("{option} is given twice")),
-    };
-    if let Some(file) = context.arguments.value("-f").filter(|_| command.scope != Scope::Hosts) {
-        arguments.set("-f", file);
-    }
-    let own = std::mem::replace(&mut context.arguments, arguments);
-    // a node that is in another cluster stays there
-    context.forces_steps = own.has("--force") && command.scope != Scope::Hosts;
-    let result = crate::dispatch(context);
-    if let Err(failure) = &result {
-        context.explain(failure);
-    }
-    context.arguments = own;
-    context.forces_steps = false;
-    result.or_else(|_| {
-        // the commands before it worked on a copy
-        let state = if command.scope == Scope::Hosts { "" } else { "; nothing was configured" };
-        fail(format!("This command was refused{state}: {}", command.shown()))
-    })
 }

@@ -1,0 +1,166 @@
+//! `script`: runs a resource script of Heartbeat, with its arguments and then `start`, `stop` or `status`.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use model::OcfCode;
+
+use crate::call::{Call, Failure, fail, note, tried};
+use crate::state::State;
+
+/// The folders in which Heartbeat looked for a script, in their order.
+const FOLDERS: [&str; 3] = ["/etc/ha.d/resource.d", "/etc/init.d", "/etc/rc.d/init.d"];
+
+/// ocf:systole:script.
+pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
+    // Heartbeat monitored nothing, so some scripts never say that they run. This file exists from a successful start
+    // until the script says so for the first time.
+    let unconfirmed = State::of(call, "state", "/run/systole-script", "");
+    let script = Script::find(call);
+    match call.action.as_str() {
+        "start" => {
+            let script = script?;
+            if !script.is_running()? {
+                unconfirmed.check()?;
+                script.run("start")?;
+                if !script.is_running()? {
+                    note(
+                        "'status' prints neither 'running' nor 'OK'; until it does, no failure is noticed",
+                    );
+                    unconfirmed.write("")?;
+                }
+            }
+            Ok(OcfCode::Ok)
+        }
+        "monitor" if script.is_err() && call.is_probe() => Ok(OcfCode::NotRunning),
+        // the cluster stops a resource whose start has failed
+        "stop" if script.is_err() && !unconfirmed.exists() => Ok(OcfCode::Ok),
+        "stop" => {
+            let script = script?;
+            if let Err(failure) = script.run("stop") {
+                // many scripts fail when there is nothing to stop
+                if unconfirmed.exists() || script.is_running()? {
+                    return Err(failure);
+                }
+                note(&failure.reason);
+            }
+            unconfirmed.remove()?;
+            Ok(OcfCode::Ok)
+        }
+        "monitor" | "status" => {
+            if script?.is_running()? {
+                unconfirmed.remove()?;
+                return Ok(OcfCode::Ok);
+            }
+            Ok(if unconfirmed.exists() { OcfCode::Ok } else { OcfCode::NotRunning })
+        }
+        "validate-all" => script.map(|_| OcfCode::Ok),
+        _ => Ok(OcfCode::UnimplementFeature),
+    }
+}
+
+/// A script with its arguments.
+#[derive(Debug)]
+struct Script<'a> {
+    path: PathBuf,
+    arguments: &'a str,
+}
+
+impl<'a> Script<'a> {
+    fn find(call: &'a Call) -> Result<Self, Failure> {
+        let Some(name) = call.parameter("script") else {
+            return fail(OcfCode::NotConfigured, "parameter script is empty: name the script");
+        };
+        let is_program = |path: &PathBuf| {
+            path.metadata()
+                .is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+        };
+        // an absolute path replaces the folder
+        let Some(path) = FOLDERS.iter().map(|folder| Path::new(folder).join(name)).find(is_program)
+        else {
+            let folders = if name.starts_with('/') {
+                String::new()
+            } else {
+                format!(" in {}", FOLDERS.join(", "))
+            };
+            return fail(
+                OcfCode::NotInstalled,
+                format!("there is no executable script {name}{folders}"),
+            );
+        };
+        Ok(Self { path, arguments: call.parameter("arguments").unwrap_or_default() })
+    }
+
+    fn command(&self, action: &str) -> Command {
+        // The shell also runs a script without a `#!` line, as Heartbeat's did.
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", r#"exec "$0" "$@""#]).arg(&self.path);
+        command.args(self.arguments.split_whitespace()).arg(action).stdin(Stdio::null());
+        command
+    }
+
+    fn run(&self, action: &str) -> Result<(), Failure> {
+        let name = self.path.display();
+        let status = tried(self.command(action).status(), || format!("{name} cannot be run"))?;
+        if status.success() {
+            return Ok(());
+        }
+        fail(OcfCode::UnknownError, format!("{name} {action} ended with {status}"))
+    }
+
+    fn is_running(&self) -> Result<bool, Failure> {
+        let output = self.command("status").stderr(Stdio::inherit()).output();
+        let output = tried(output, || format!("{} cannot be run", self.path.display()))?;
+        Ok(says_running(&String::from_utf8_lossy(&output.stdout)))
+    }
+}
+
+/// Reads the output of `status`. The exit status does not count.
+fn says_running(output: &str) -> bool {
+    let lower = output.to_lowercase();
+    let is_denied = lower.contains("not running") || lower.contains("not ok");
+    !is_denied && (lower.contains("running") || output.contains("OK"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{OcfCode, act, says_running};
+    use crate::call::tests::call;
+
+    #[test]
+    fn the_text_of_status_decides() {
+        for running in ["db is running", "Running (pid 7)", "[  OK  ]"] {
+            assert!(says_running(running), "{running}");
+        }
+        for stopped in ["", "stopped", "db is not running", "NOT running", "look"] {
+            assert!(!says_running(stopped), "{stopped}");
+        }
+    }
+
+    #[test]
+    fn a_script_is_monitored_from_the_time_when_it_says_that_it_runs() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = |name: &str| folder.path().join(name).display().to_string();
+        let (script, state) = (path("script"), path("state"));
+        // it runs as `sh FILE ACTION`: a file that a test has just written may be busy for exec
+        let text =
+            format!("cd {}; case $1 in status) cat said; exit 3;; stop) exit 1;; esac", path(""));
+        std::fs::write(&script, text).unwrap();
+        let parameters = [("script", "/bin/sh"), ("arguments", &script), ("state", &state)];
+        for (said, action, code) in [
+            ("usage", "monitor", Ok(OcfCode::NotRunning)),
+            ("usage", "start", Ok(OcfCode::Ok)),
+            ("usage", "monitor", Ok(OcfCode::Ok)),
+            ("usage", "stop", Err(OcfCode::UnknownError)),
+            ("running", "monitor", Ok(OcfCode::Ok)),
+            ("running", "stop", Err(OcfCode::UnknownError)),
+            ("stopped", "monitor", Ok(OcfCode::NotRunning)),
+            ("stopped", "stop", Ok(OcfCode::Ok)),
+        ] {
+            std::fs::write(path("said"), said).unwrap();
+            let result = act(&call("script", action, &parameters));
+            assert_eq!(result.map_err(|failure| failure.code), code, "{action} with '{said}'");
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! Limits of the input. Input that exceeds one is refused as a whole.
+
+use crate::text::{Line, without_comment};
+
+/// The size of all files together.
+pub const BYTES_MAX: usize = 16 << 20;
+/// The number of files, with included files and scripts.
+pub const FILES_MAX: usize = 1_000;
+/// The number of lines of all files together.
+pub(crate) const LINES_MAX: usize = 1_000_000;
+/// The size of a line together with the lines that continue it.
+pub(crate) const LINE_BYTES_MAX: usize = 64 << 10;
+/// The number of lines that continue a line.
+const CONTINUATIONS_MAX: usize = 10_000;
+/// The number of blocks that are open at once.
+const NESTING_MAX: usize = 32;
+/// The number of commands in the result.
+pub(crate) const COMMANDS_MAX: usize = 100_000;
+/// The size of the commands and remarks in memory.
+pub(crate) const RESULT_BYTES_MAX: usize = 256 << 20;
+
+/// A line number (0 for the whole file) and the reason why the file is refused.
+pub(crate) type Excess = (usize, String);
+
+/// Checks the text of a file, and subtracts its lines from `lines_left`.
+pub(crate) fn check_text(text: &str, lines_left: &mut usize) -> Result<(), Excess> {
+    let (mut first, mut bytes) = (1, 0);
+    let lines = text.lines().flat_map(|line| line.split('\r'));
+    for (number, line) in (1..).zip(lines) {
+        *lines_left = lines_left
+            .checked_sub(1)
+            .ok_or_else(|| (0, format!("the files exceed the limit of {LINES_MAX} lines")))?;
+        if line.contains('\0') {
+            return Err((number, "has a NUL byte, so this is no text file".to_owned()));
+        }
+        bytes += line.len();
+        if number - first > CONTINUATIONS_MAX {
+            return Err((
+                first,
+                format!("exceeds the limit of {CONTINUATIONS_MAX} continued lines"),
+            ));
+        }
+        if bytes > LINE_BYTES_MAX {
+            return Err((first, long_line()));
+        }
+        if !line.trim_end().ends_with('\\') {
+            (first, bytes) = (number + 1, 0);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the reason for a line that is longer than [`LINE_BYTES_MAX`].
+pub(crate) fn long_line() -> String {
+    let kibibytes = LINE_BYTES_MAX >> 10;
+    format!("exceeds the limit of {kibibytes} KiB for a line with the lines that continue it")
+}
+
+/// Checks how deeply blocks are nested. `depth` counts the open blocks, also those of earlier files.
+pub(crate) fn check_nesting(lines: &[Line], depth: &mut usize) -> Result<(), Excess> {
+    for line in lines {
+        for c in without_comment(&line.text, &['#', '!']).chars() {
+            match c {
+                '{' if *depth == NESTING_MAX => {
+                    return Err((
+                        line.number,
+                        format!("more than {NESTING_MAX} blocks are open, which is the limit"),
+                    ));
+                }
+                '{' => *depth += 1,
+                '}' => *depth = depth.saturating_sub(1),
+                _ => {}
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,152 @@
+//! The keys by which commands and elements of a configuration are related.
+
+use std::net::{IpAddr, SocketAddr};
+
+use cib::Element;
+use pcs::agent::AgentName;
+use pcs::metadata::AgentSource;
+use pcs::nvset;
+
+/// Attributes whose values are ids of other elements.
+const REFERENCES: [&str; 7] =
+    ["rsc", "with-rsc", "first", "then", "template", "id-ref", "reference"];
+
+/// A property by which elements are looked up.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Key {
+    /// The element has this id, or contains an element that has it.
+    Id(String),
+    /// The element is in this group.
+    MemberOf(String),
+    /// The element refers to this id.
+    ReferenceTo(String),
+    /// The element is a resource for this address.
+    Address(IpAddr),
+    /// Values that pcs compares between elements, to refuse duplicates.
+    Unique(Vec<String>),
+}
+
+impl Key {
+    pub(super) fn id(id: &str) -> Self {
+        Self::Id(id.to_owned())
+    }
+
+    /// Returns the keys of the elements that a command reads or changes.
+    pub(super) fn of_command(words: &[&str]) -> Vec<Self> {
+        let values =
+            words.iter().map(|word| word.split_once('=').map_or(*word, |(_, value)| value));
+        let mut keys: Vec<Self> = values.map(Self::id).collect();
+        match words {
+            ["resource", "clone" | "promotable", id, ..] => {
+                keys.extend([
+                    Self::MemberOf((*id).to_owned()),
+                    Self::ReferenceTo((*id).to_owned()),
+                ]);
+            }
+            ["resource", "group", "add", _, members @ ..] => {
+                keys.extend(members.iter().map(|id| Self::ReferenceTo((*id).to_owned())));
+            }
+            ["director", ..] => {
+                let sockets = words.iter().filter_map(|word| word.parse::<SocketAddr>().ok());
+                keys.extend(sockets.map(|socket| Self::Address(socket.ip())));
+                let hosts =
+                    words.iter().map(|word| word.rsplit_once(':').map_or(*word, |(host, _)| host));
+                let hosts = hosts.chain(words.iter().copied());
+                keys.extend(
+                    hosts
+                        .filter_map(|host| host.trim_matches(['[', ']']).parse().ok())
+                        .map(Self::Address),
+                );
+            }
+            _ => {}
+        }
+        keys
+    }
+
+    /// Returns the keys of the elements that an element refers to.
+    pub(super) fn needed_by(element: &Element) -> impl Iterator<Item = Self> {
+        references(element).map(Self::id)
+    }
+
+    /// Returns all keys of an element.
+    pub(super) fn all(element: &Element, agents: &dyn AgentSource) -> Vec<Self> {
+        let mut keys = Self::exclusive(element, agents);
+        keys.extend(references(element).map(|id| Self::ReferenceTo(id.to_owned())));
+        let ips = element.descendants().filter_map(|inner| parameter(inner, "ip")?.parse().ok());
+        keys.extend(ips.map(Self::Address));
+        keys
+    }
+
+    /// Returns the keys for which pcs treats an element differently if another one has them, too.
+    pub(super) fn exclusive(element: &Element, agents: &dyn AgentSource) -> Vec<Self> {
+        let mut keys: Vec<Self> = pcs::ids::all(element).into_iter().map(Self::id).collect();
+        if element.name().starts_with("rsc_") {
+            let subjects = element.descendants().flat_map(|inner| {
+                ["node", "rsc-pattern", "attribute"].into_iter().filter_map(|name| inner.get(name))
+            });
+            let mut subjects: Vec<&str> = references(element).chain(subjects).collect();
+            subjects.sort_unstable();
+            keys.push(unique(element.name(), subjects));
+        }
+        if element.name() == "acl_target" {
+            keys.extend(element.id().map(Self::id));
+        }
+        for primitive in element.descendants().filter(|inner| inner.name() == "primitive") {
+            keys.extend(unique_values(primitive, agents));
+        }
+        keys
+    }
+}
+
+fn unique<'a>(kind: &'a str, values: impl IntoIterator<Item = &'a str>) -> Key {
+    Key::Unique(std::iter::once(kind).chain(values).map(str::to_owned).collect())
+}
+
+fn parameter<'a>(resource: &'a Element, name: &str) -> Option<&'a str> {
+    nvset::value(resource, "instance_attributes", name)
+}
+
+/// Returns the ids that an element refers to.
+fn references(element: &Element) -> impl Iterator<Item = &str> {
+    element.descendants().flat_map(|inner| {
+        let is_reference = matches!(inner.name(), "obj_ref" | "resource_ref" | "role");
+        REFERENCES
+            .iter()
+            .filter_map(|name| inner.get(name))
+            .chain(inner.id().filter(|_| is_reference))
+    })
+}
+
+/// Returns the values of a resource that no other resource may have.
+fn unique_values(primitive: &Element, agents: &dyn AgentSource) -> Vec<Key> {
+    let agent = AgentName::of(primitive);
+    let name = agent.to_string();
+    let mut keys = Vec::new();
+    let meta = |name| nvset::value(primitive, "meta_attributes", name);
+    let host = match agent.is_remote() {
+        true => parameter(primitive, "server").or(primitive.id()),
+        false => meta("remote-addr").or_else(|| meta("remote-node")),
+    };
+    keys.extend(host.map(|host| unique("remote", [host])));
+    if name == pcs::director::AGENT {
+        let virtuals = parameter(primitive, "virtual").unwrap_or_default().split(' ');
+        keys.extend(virtuals.map(|address| match address.parse::<SocketAddr>() {
+            Ok(socket) => unique("virtual", [socket.to_string().as_str()]),
+            Err(_) => unique("virtual", [address]),
+        }));
+    }
+    let has_parameters = primitive.child("instance_attributes").is_some();
+    let Some(metadata) = has_parameters.then(|| agents.metadata(&agent).ok()).flatten() else {
+        return keys;
+    };
+    for group in metadata.parameters.iter().filter_map(|one| one.unique_group.as_deref()) {
+        let members =
+            metadata.parameters.iter().filter(|one| one.unique_group.as_deref() == Some(group));
+        let values: Vec<&str> =
+            members.map(|one| parameter(primitive, &one.name).unwrap_or_default()).collect();
+        if values.iter().any(|value| !value.is_empty()) {
+            keys.push(unique(&name, std::iter::once(group).chain(values)));
+        }
+    }
+    keys
+}

@@ -1,0 +1,170 @@
+//! Runs the commands of an import on a copy of the configuration.
+
+use std::collections::BTreeMap;
+
+use cib::Element;
+use import::Command;
+
+use super::keys::Key;
+use super::store::{Selection, Store};
+use crate::arguments::{Arguments, NoArguments};
+use crate::context::{Cli, Context, capture_errors, fail};
+use crate::plan::Planning;
+
+/// The parts of the host that count in a trial.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Conditions {
+    /// Whether the copy is that of the running cluster, which commands may ask.
+    pub(super) asks_cluster: bool,
+    /// Whether this host must be able to run a director.
+    pub(super) needs_kernel: bool,
+    /// Whether the agents must be installed.
+    pub(super) needs_agents: bool,
+}
+
+/// The result of a trial.
+#[derive(Debug)]
+pub(super) struct Trial {
+    /// The configuration after the commands that were accepted.
+    pub(super) document: Element,
+    /// The reason for each refused command, by its number.
+    pub(super) refusals: BTreeMap<usize, String>,
+    /// The warnings of the accepted commands.
+    pub(super) warnings: Vec<String>,
+}
+
+/// Runs numbered commands on a copy of `before`.
+pub(super) fn run(
+    context: &mut Context,
+    before: &Element,
+    commands: &[(usize, Command)],
+    conditions: Conditions,
+) -> Trial {
+    let own = (context.planning.take(), std::mem::take(&mut context.stdout));
+    let batch = context.agents.for_batch();
+    let agents = std::mem::replace(&mut context.agents, batch);
+    let mut store = Store::new(before.clone(), &context.agents);
+    let (mut refusals, mut warnings) = (BTreeMap::new(), Vec::new());
+    for (number, command) in commands {
+        match step(context, &mut store, command, conditions) {
+            Ok(messages) => warnings.extend(messages),
+            Err(reason) => drop(refusals.insert(*number, reason)),
+        }
+    }
+    (context.planning, context.stdout) = own;
+    context.agents = agents;
+    Trial { document: store.document(), refusals, warnings }
+}
+
+/// Runs a command on the elements that it needs. Returns its warnings, or the reason why it is refused.
+fn step(
+    context: &mut Context,
+    store: &mut Store,
+    command: &Command,
+    conditions: Conditions,
+) -> Result<Vec<String>, String> {
+    let argv = command.argv();
+    let mut keys = Key::of_command(&argv.iter().map(String::as_str).collect::<Vec<_>>());
+    if let Some(element) = command.xml().and_then(|(_, xml)| cib::parse(xml).ok()) {
+        keys.extend(Key::needed_by(&element));
+    }
+    let mut selection = Selection::new();
+    loop {
+        store.select(keys, &mut selection);
+        let excerpt = store.excerpt(&selection);
+        let (changed, warnings) = attempt(context, &excerpt, command, conditions)?;
+        if changed.get("validate-with") != excerpt.get("validate-with") {
+            // a newer schema changes all elements
+            let (changed, warnings) = attempt(context, &store.document(), command, conditions)?;
+            *store = Store::new(changed, &context.agents);
+            return Ok(warnings);
+        }
+        keys = store.collisions(&selection, &changed, &context.agents);
+        if keys.is_empty() {
+            store.update(&selection, changed, &context.agents);
+            return Ok(warnings);
+        }
+    }
+}
+
+/// Runs a command on a document. Returns the changed document and the warnings, or the reason why it is refused.
+fn attempt(
+    context: &mut Context,
+    document: &Element,
+    command: &Command,
+    conditions: Conditions,
+) -> Result<(Element, Vec<String>), String> {
+    let argv = command.argv();
+    let is_live = match argv.first().map(String::as_str) {
+        Some("director") => conditions.needs_kernel,
+        _ => conditions.asks_cluster,
+    };
+    let mut force = context.has("--force");
+    loop {
+        context.planning = Some(Planning::of(document.clone()));
+        let failures = context.agents.failed_lookups();
+        let (is_done, messages) = capture_errors(|| match command.xml() {
+            Some((section, xml)) => {
+                add_xml(context, section, xml).map_err(|failure| context.explain(&failure)).is_ok()
+            }
+            None => carry_out(context, &argv, is_live, force),
+        });
+        if is_done {
+            let changed = context.planning.take().and_then(|planning| planning.document);
+            return Ok((changed.unwrap_or_else(|| document.clone()), messages));
+        }
+        if force || conditions.needs_agents || context.agents.failed_lookups() == failures {
+            return Err(reason(&messages));
+        }
+        // the agent is not installed here, so its parameters cannot be checked
+        force = true;
+    }
+}
+
+/// Adds an element as `cibadmin --create` does.
+fn add_xml(context: &mut Context, section: &str, xml: &str) -> Cli {
+    let element = cib::parse(xml).or_else(|error| fail(error.to_string()))?;
+    let before = context.cib()?;
+    let taken = pcs::ids::all(&before);
+    if let Some(id) = pcs::ids::all(&element).into_iter().find(|id| taken.contains(id)) {
+        return fail(format!("'{id}' already exists"));
+    }
+    let mut after = before.clone();
+    after.child_or_insert("configuration").child_or_insert(section).push(element);
+    context.push(&before, &after)
+}
+
+/// Runs a command as if it had been typed, and prints its errors; says whether it succeeded.
+pub(super) fn carry_out(
+    context: &mut Context,
+    argv: &[String],
+    is_live: bool,
+    force: bool,
+) -> bool {
+    let arguments = Arguments::parse(argv).or_else(|error| match error {
+        NoArguments::Unknown(error) => fail(error),
+        NoArguments::Repeated(option) => fail(format!("{option} is given twice")),
+    });
+    let Ok(mut arguments) = arguments.map_err(|failure| context.explain(&failure)) else {
+        return false;
+    };
+    if !is_live {
+        // the copy takes the place of the file
+        arguments.set("-f", context.arguments.value("-f").unwrap_or("/dev/null"));
+    }
+    let own = std::mem::replace(&mut context.arguments, arguments);
+    context.forces_steps = force;
+    let result = crate::dispatch(context).map_err(|failure| context.explain(&failure));
+    context.arguments = own;
+    context.forces_steps = false;
+    result.is_ok()
+}
+
+/// Returns the errors among the messages of a command as one line.
+fn reason(messages: &[String]) -> String {
+    let errors = messages.iter().filter_map(|message| message.strip_prefix("Error: "));
+    let errors = errors.filter(|error| !error.starts_with("Errors have occurred"));
+    let errors: Vec<String> =
+        errors.map(|error| error.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
+    if errors.is_empty() { "its words do not fit the usage".to_owned() } else { errors.join("; ") }
+}
