@@ -96,10 +96,7 @@ pub(super) fn warn_of_utilization(context: &mut Context) -> Cli {
 fn utilization(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--name", "--output-format", "-f"])?;
     match words {
-        [] | [_] => {
-            show(context, words, "utilization")?;
-            warn_of_utilization(context)
-        }
+        [] | [_] => show(context, words, "utilization"),
         _ if shows_only(context) => Err(USAGE),
         [name, rest @ ..] => {
             warn_of_utilization(context)?;
@@ -107,11 +104,6 @@ fn utilization(context: &mut Context, words: &[String]) -> Cli {
             context.change(|env| node::change_utilization(env, name, &pairs))
         }
     }
-}
-
-/// Shows the utilization of nodes as a part of the whole configuration, without a warning.
-pub(crate) fn export_utilization(context: &mut Context, words: &[String]) -> Cli {
-    show(context, words, "utilization")
 }
 
 fn show(context: &mut Context, words: &[String], command: &str) -> Cli {
@@ -131,6 +123,9 @@ fn show(context: &mut Context, words: &[String], command: &str) -> Cli {
         && !nodes.iter().any(|node| node.uname == *name)
     {
         return fail(format!("Unable to find a node: {name}"));
+    }
+    if !is_attribute && format == "text" {
+        warn_of_utilization(context)?;
     }
     match format.as_str() {
         "json" => context.print(&json::line(&serde_json::json!({ "nodes": nodes }))),

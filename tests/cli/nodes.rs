@@ -152,13 +152,13 @@ fn a_file_has_no_node_of_its_own_whatever_is_waited_for() {
 }
 
 #[test]
-fn utilization_without_a_placement_strategy_has_a_warning_in_every_format() {
+fn utilization_without_a_placement_strategy_has_a_warning_in_text() {
     let home = Home::new();
     let warns = |line: &str| home.pcs(line).contains("has no effect until");
-    for rest in ["ser1 cpu=2", "", "ser1", "--output-format=json", "--output-format=cmd"] {
+    for rest in ["ser1 cpu=2", "", "ser1", "--output-format=text"] {
         assert!(warns(&format!("node utilization {rest}")), "{rest}");
     }
-    assert!(!warns("config --output-format=cmd"));
+    assert!(!warns("node utilization --output-format=cmd"));
     home.quietly(&["property set placement-strategy=balanced"]);
-    assert!(!warns("node utilization --output-format=json"));
+    assert!(!warns("node utilization"));
 }

@@ -27,7 +27,7 @@ const AREAS: [(Area, &[&str]); 12] = [
     (defaults::resources, &["config"]),
     (defaults::operations, &["config"]),
     (node::run, &["attribute"]),
-    (node::export_utilization, &[]),
+    (node::run, &["utilization"]),
     (stonith, &[]),
     (stonith::level::run, &["config"]),
     (resources, &[]),
