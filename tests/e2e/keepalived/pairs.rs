@@ -32,7 +32,7 @@ pub(super) fn prepare(world: &World, rows: &[Row]) -> Told {
                 world.host(host).write_file(&format!("/etc/keepalived/{name}"), &text)?;
             }
             control(world, host, &format!("install {}", numbers.join(" ")))?;
-            after_boot(world, host, node)?;
+            after_boot(world, host)?;
         }
         let text = table::configuration(rows, node);
         world.host(KEEPALIVED[node]).write_file("/etc/keepalived/keepalived.conf", &text)?;
@@ -41,7 +41,7 @@ pub(super) fn prepare(world: &World, rows: &[Row]) -> Told {
     Ok(())
 }
 
-fn after_boot(world: &World, host: usize, node: usize) -> Told {
+fn after_boot(world: &World, host: usize) -> Told {
     if KEEPALIVED.contains(&host) {
         // the lab names a bridge port pHOST-BOOT-LINK
         let prefix = format!("p{}-", host + 1);
@@ -53,7 +53,7 @@ fn after_boot(world: &World, host: usize, node: usize) -> Told {
             }
         }
     }
-    control(world, host, &format!("boot {}", node + 1)).map(drop)
+    control(world, host, "boot").map(drop)
 }
 
 fn control(world: &World, host: usize, arguments: &str) -> Told<String> {
@@ -91,7 +91,7 @@ pub(super) fn apply(world: &mut World, event: Event, transition: Duration) -> To
             for host in [KEEPALIVED[0], SYSTOLE[0]] {
                 let name = world.name(host).to_owned();
                 world.cluster.lab.host(&name)?.boot()?;
-                after_boot(world, host, 0)?;
+                after_boot(world, host)?;
             }
             control(world, KEEPALIVED[0], "start-keepalived")?;
             world.cluster.start_daemon(SYSTOLE[0])?;
