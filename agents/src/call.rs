@@ -179,6 +179,17 @@ impl Call {
         fail(OcfCode::UnknownError, format!("node attribute {name} could not be set to {value}"))
     }
 
+    /// Sets a node attribute that each monitor sets again.
+    ///
+    /// A monitor only logs a failure: the node daemon may be restarting, and that must not stop the resource.
+    pub(crate) fn refresh_attribute(&self, name: &str, value: &str) -> Result<(), Failure> {
+        match self.set_attribute(name, value, None) {
+            Err(failure) if self.action == "monitor" => note(&failure.reason),
+            result => result?,
+        }
+        Ok(())
+    }
+
     /// Removes a node attribute. One that stays harms nobody who asks whether the resource runs.
     pub(crate) fn remove_attribute(&self, name: &str) -> Result<(), Failure> {
         if !tried(self.tool("attrd_updater", &["-D", "-n", name]), no_updater)? {

@@ -98,7 +98,7 @@ fn attribute(call: &Call) -> String {
 fn record(call: &Call, state: &State, memory: Memory) -> Result<OcfCode, Failure> {
     // First the file: the actions that the attribute causes may read it.
     state.replace(&memory.text())?;
-    call.set_attribute(&attribute(call), if memory.is_good { "1" } else { "0" }, None)?;
+    call.refresh_attribute(&attribute(call), if memory.is_good { "1" } else { "0" })?;
     Ok(OcfCode::Ok)
 }
 

@@ -1,14 +1,19 @@
 //! `route`: a route in the words of `ip route`, with any of its options.
 
+use std::net::{IpAddr, Ipv6Addr};
 use std::process::{Command, Output, Stdio};
 
 use model::OcfCode;
+use serde_json::Value;
 
 use crate::call::{Call, Failure, fail, tried};
 use crate::state::State;
 
 const TYPES: [&str; 7] =
     ["unicast", "blackhole", "unreachable", "prohibit", "throw", "local", "multicast"];
+
+/// The metric of an IPv6 route that names none.
+const IPV6_METRIC: u64 = 1024;
 
 /// ocf:systole:route.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
@@ -41,32 +46,49 @@ struct Route {
 }
 
 impl Route {
+    /// Returns the family of the destination. For `default`, a gateway without its own family decides.
     fn is_ipv6(&self) -> bool {
-        let is_address = |word: &str| word.parse::<std::net::Ipv6Addr>().is_ok();
-        self.words.iter().any(|word| word.split('/').next().is_some_and(is_address))
+        let is_ipv6 =
+            |word: &str| word.split('/').next().is_some_and(|ip| ip.parse::<Ipv6Addr>().is_ok());
+        let before = std::iter::once("").chain(self.words.iter().map(String::as_str));
+        before.zip(&self.words).any(|(before, word)| before != "inet6" && is_ipv6(word))
     }
 
-    /// Returns the arguments with which `ip route show` lists this route and no other.
-    fn selector(&self) -> Vec<&str> {
+    /// Returns what tells this route from the others of the host.
+    fn identity(&self) -> Identity<'_> {
         let mut words = self.words.iter().map(String::as_str).peekable();
-        let mut selector = Vec::new();
         words.next_if_eq(&"to");
-        if let Some(kind) = words.next_if(|word| TYPES.contains(word)) {
-            selector.extend(["type", kind]);
-        }
-        selector.extend(["exact", words.next().unwrap_or_default()]);
-        let mut metric = if self.is_ipv6() { "1024" } else { "0" };
-        while let Some(word) = words.next_if(|word| *word != "nexthop") {
+        let kind = words.next_if(|word| TYPES.contains(word)).unwrap_or("unicast");
+        let mut identity = Identity {
+            kind,
+            destination: words.next().unwrap_or_default(),
+            table: if kind == "local" { "local" } else { "main" },
+            is_ipv6: self.is_ipv6(),
+            ..Identity::default()
+        };
+        let mut hop = Hop::default();
+        while let Some(word) = words.next() {
+            if word == "via" {
+                words.next_if(|word| ["inet", "inet6"].contains(word));
+            }
             match word {
-                "via" | "dev" | "table" | "src" => {
-                    selector.extend([word, words.next().unwrap_or("")])
+                "nexthop" if hop != Hop::default() => identity.hops.push(std::mem::take(&mut hop)),
+                "via" => hop.gateway = words.next().and_then(|ip| ip.parse().ok()),
+                "dev" => hop.device = words.next(),
+                "src" => identity.source = words.next().and_then(|ip| ip.parse().ok()),
+                "table" => identity.table = words.next().unwrap_or_default(),
+                "metric" | "preference" | "priority" => {
+                    identity.metric =
+                        words.next().and_then(|metric| metric.parse().ok()).unwrap_or(0);
                 }
-                "metric" | "preference" | "priority" => metric = words.next().unwrap_or(metric),
                 _ => {}
             }
         }
-        selector.extend(["metric", metric]);
-        selector
+        identity.hops.push(hop);
+        if identity.is_ipv6 && identity.metric == 0 {
+            identity.metric = IPV6_METRIC;
+        }
+        identity
     }
 
     fn ip<'a>(
@@ -75,15 +97,23 @@ impl Route {
         words: impl IntoIterator<Item = &'a str>,
     ) -> Result<Output, Failure> {
         let mut command = Command::new("ip");
-        command.args([if self.is_ipv6() { "-6" } else { "-4" }, "route", verb]).args(words);
+        command
+            .args(["-json", if self.is_ipv6() { "-6" } else { "-4" }, "route", verb])
+            .args(words);
         tried(command.stdin(Stdio::null()).output(), || {
             "ip (package iproute2) cannot be run".into()
         })
     }
 
-    /// `ip` fails for a table or an interface that does not exist, and then the route does not exist either.
+    /// `ip` fails for a table that does not exist, and then the route does not exist either.
     fn exists(&self) -> Result<bool, Failure> {
-        Ok(!self.words.is_empty() && !self.ip("show", self.selector())?.stdout.is_empty())
+        if self.words.is_empty() {
+            return Ok(false);
+        }
+        let identity = self.identity();
+        let output = self.ip("show", ["table", identity.table, "exact", identity.destination])?;
+        let listed: Vec<Value> = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        Ok(listed.iter().any(|route| identity.matches(route)))
     }
 
     fn change(&self, verb: &str) -> Result<OcfCode, Failure> {
@@ -96,23 +126,69 @@ impl Route {
     }
 }
 
+#[derive(Debug, Default, PartialEq, Eq)]
+struct Hop<'a> {
+    gateway: Option<IpAddr>,
+    device: Option<&'a str>,
+}
+
+#[derive(Debug, Default)]
+struct Identity<'a> {
+    kind: &'a str,
+    destination: &'a str,
+    table: &'a str,
+    is_ipv6: bool,
+    metric: u64,
+    source: Option<IpAddr>,
+    hops: Vec<Hop<'a>>,
+}
+
+impl Identity<'_> {
+    /// Compares a route to the same destination, as `ip -json route show` lists it.
+    fn matches(&self, route: &Value) -> bool {
+        let address = |value: &Value| value.as_str().and_then(|ip| ip.parse::<IpAddr>().ok());
+        let found = route["nexthops"].as_array().map_or(std::slice::from_ref(route), Vec::as_slice);
+        let is_found = |hop: &Hop<'_>| {
+            found.iter().any(|other| {
+                hop.gateway == address(&other["gateway"]).or(address(&other["via"]["host"]))
+                    && hop.device.is_none_or(|device| other["dev"] == device)
+            })
+        };
+        // The kernel joins IPv6 routes with the same metric into one with several hops.
+        (self.is_ipv6 || found.len() == self.hops.len())
+            && self.hops.iter().all(is_found)
+            && route["type"].as_str().unwrap_or("unicast") == self.kind
+            && route["metric"].as_u64().unwrap_or(0) == self.metric
+            && (self.source == address(&route["prefsrc"]) || (self.is_ipv6 && found.len() > 1))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn the_selector_tells_a_route_from_others_to_the_same_destination() {
-        for (route, selector) in [
-            ("default via 10.0.0.1 onlink", "exact default via 10.0.0.1 metric 0"),
-            (
-                "10.1.0.0/16 src 10.0.0.9 metric 5 mtu 900",
-                "exact 10.1.0.0/16 src 10.0.0.9 metric 5",
-            ),
-            ("blackhole fd00::/8 table 7", "type blackhole exact fd00::/8 table 7 metric 1024"),
-            ("10.1.0.0/16 nexthop via 10.0.0.1 nexthop via 10.0.0.2", "exact 10.1.0.0/16 metric 0"),
+    fn a_route_is_told_from_others_to_the_same_destination() {
+        let single = r#"{"gateway":"10.0.0.1","dev":"eth0"}"#;
+        let double = r#"{"nexthops":[{"gateway":"10.0.0.1"},{"gateway":"10.0.0.2"}]}"#;
+        let joined = r#"{"metric":1024,"nexthops":[{"gateway":"fd00::1"},{"gateway":"fd00::2"}]}"#;
+        for (route, listed, expected) in [
+            ("default via 10.0.0.1 onlink", single, true),
+            ("default via 10.0.0.1 dev eth1", single, false),
+            ("default via 10.0.0.1 metric 5", single, false),
+            ("default via 10.0.0.1 src 10.0.0.9", single, false),
+            ("default dev eth0", single, false),
+            ("blackhole default", "{}", false),
+            ("default nexthop via 10.0.0.1 nexthop via 10.0.0.2", single, false),
+            ("default nexthop via 10.0.0.1 nexthop via 10.0.0.2", double, true),
+            ("default via 10.0.0.1", double, false),
+            ("default via fd00:0::2 metric 0", joined, true),
+            ("default via fd00::3", joined, false),
+            ("10.7.0.0/16 via inet6 fe80::1", r#"{"via":{"host":"fe80::1"}}"#, true),
         ] {
-            let route = Route { words: route.split(' ').map(str::to_owned).collect() };
-            assert_eq!(route.selector().join(" "), selector);
+            let words = Route { words: route.split(' ').map(str::to_owned).collect() };
+            let listed = serde_json::from_str(listed).unwrap();
+            assert_eq!(words.identity().matches(&listed), expected, "{route} in {listed}");
         }
     }
 }

@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use exec::files::{self, Keeping};
 use model::OcfCode;
 
 use crate::call::{Call, Failure, fail, tried};
@@ -62,9 +63,8 @@ impl State {
 
     /// Writes the file so that another process never reads a part of it.
     pub(crate) fn replace(&self, text: &str) -> Result<(), Failure> {
-        let mut draft = self.path.clone().into_os_string();
-        draft.push("~");
-        tried(fs::write(&draft, text).and_then(|()| fs::rename(&draft, &self.path)), || {
+        let keeping = Keeping { mode: 0o644, ..Keeping::RUNTIME };
+        tried(files::replace(&self.path, text.as_bytes(), keeping), || {
             format!("cannot write state file {}", self.path.display())
         })
     }

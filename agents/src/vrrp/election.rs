@@ -92,12 +92,18 @@ pub(super) struct Memory {
     announced: Option<VrrpState>,
     /// The time since which this node has a higher priority than the master.
     outranks_since_ms: Option<u64>,
+    /// Whether this node had to wait when it last saw a master. That holds until it sees the next one.
+    is_waiting: bool,
 }
 
 impl Memory {
+    pub(super) fn demote(&mut self) {
+        (self.is_promoted, self.is_waiting) = (false, true);
+    }
+
     /// Returns this node's score for the addresses, or `None` if it must not have them.
     ///
-    /// A node that must wait leaves [`CLAIM`] out for as long as there is a master, also while its own priority
+    /// A node that must wait leaves [`CLAIM`] out from the moment it sees a master, also while its own priority
     /// is lower. Otherwise it would win in the moment when the master's priority drops.
     pub(super) fn score(
         &mut self,
@@ -109,14 +115,12 @@ impl Memory {
         let rival = master_priority.filter(|_| !self.is_promoted);
         let outranks = !standing.has_fault && rival.is_some_and(|rival| standing.priority > rival);
         self.outranks_since_ms = outranks.then(|| self.outranks_since_ms.unwrap_or(now_ms));
-        let claims = rival.is_none()
-            || match preemption {
-                Preemption::AtOnce => true,
-                Preemption::AfterMs(delay) => self
-                    .outranks_since_ms
-                    .is_some_and(|since| now_ms >= since.saturating_add(delay)),
-                Preemption::Never => false,
-            };
+        if rival.is_some() {
+            let waited = self.outranks_since_ms.map(|since| now_ms.saturating_sub(since));
+            self.is_waiting =
+                !matches!(preemption, Preemption::AfterMs(delay) if waited >= Some(delay));
+        }
+        let claims = self.is_promoted || preemption == Preemption::AtOnce || !self.is_waiting;
         let score = i64::from(standing.priority) + if claims { CLAIM } else { 0 };
         (!standing.has_fault).then_some(score)
     }
@@ -124,14 +128,14 @@ impl Memory {
     /// Returns the states that the scripts must be told now, in order.
     pub(super) fn transitions(&mut self, standing: Standing) -> Vec<VrrpState> {
         use VrrpState::{Backup, Fault, Master};
+        // Only the owner becomes master without being a backup first, and only at its start.
+        let skips_backup = standing.priority == OWNER && self.announced.is_none();
         let is_new = matches!(self.announced, None | Some(Fault));
-        let is_owner = standing.priority == OWNER;
         let mut states = match (self.is_promoted, standing.has_fault) {
-            // Only the owner becomes master without being a backup first.
-            (true, _) if is_new && !is_owner => vec![Backup, Master],
+            (true, _) if is_new && !skips_backup => vec![Backup, Master],
             (true, _) => vec![Master],
             (false, true) => vec![Fault],
-            (false, false) if is_new && is_owner => Vec::new(),
+            (false, false) if skips_backup => Vec::new(),
             (false, false) => vec![Backup],
         };
         states.retain(|state| Some(*state) != self.announced);
@@ -187,8 +191,8 @@ mod tests {
             memory.score(healthy(priority), Preemption::Never, None, 0)
         };
         let mut backup = Memory::default();
-        assert!(backup.score(healthy(110), Preemption::Never, Some(100), 0) < master(1));
         assert!(backup.score(healthy(110), Preemption::Never, None, 0) > master(100));
+        assert!(backup.score(healthy(110), Preemption::Never, Some(100), 0) < master(1));
         let mut delayed = |rival, now| {
             backup.score(healthy(110), Preemption::AfterMs(5_000), Some(rival), now) > master(100)
         };
@@ -197,6 +201,18 @@ mod tests {
             wins.map(|(rival, now)| delayed(rival, now)),
             [false, false, false, false, true]
         );
+    }
+
+    #[test]
+    fn a_claim_does_not_change_between_two_masters() {
+        let delay = Preemption::AfterMs(5_000);
+        let mut old = Memory { is_promoted: true, ..Memory::default() };
+        old.demote();
+        assert_eq!(old.score(healthy(110), delay, None, 0), Some(110));
+        let mut new = Memory::default();
+        new.score(healthy(100), delay, Some(90), 0);
+        new.score(healthy(100), delay, Some(90), 5_000);
+        assert_eq!(new.score(healthy(100), delay, None, 6_000), Some(100 + CLAIM));
     }
 
     #[test]
@@ -213,6 +229,6 @@ mod tests {
             states.collect::<Vec<_>>()
         };
         assert_eq!(run(100), [Backup, Master, Fault, Backup, Master, Backup]);
-        assert_eq!(run(OWNER), [Master, Fault, Master, Backup]);
+        assert_eq!(run(OWNER), [Master, Fault, Backup, Master, Backup]);
     }
 }

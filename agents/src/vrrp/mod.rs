@@ -12,7 +12,7 @@ use std::time::Duration;
 use model::OcfCode;
 use nix::time::{ClockId, clock_gettime};
 
-use crate::call::{Call, Failure, fail, note, tried};
+use crate::call::{Call, Failure, fail, tried};
 use crate::state::State;
 use election::{Memory, Preemption, Reading, Standing, Tracked, VrrpState};
 
@@ -32,7 +32,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         }
         // The next action announces the state: a master that stops is not a backup in between.
         "demote" => {
-            memory.is_promoted = false;
+            memory.demote();
             store(&state, memory)?;
             remove_master_attribute(call)?;
             Ok(OcfCode::Ok)
@@ -82,12 +82,7 @@ fn advance(call: &Call, state: &State, mut memory: Memory) -> Result<(), Failure
     if !is_new_backup {
         announce();
     }
-    match published {
-        // The node daemon may be restarting. A failed monitor would call the scripts of a stop and a start.
-        Err(failure) if call.action == "monitor" => note(&failure.reason),
-        result => result?,
-    }
-    Ok(())
+    published
 }
 
 fn publish(call: &Call, memory: &mut Memory, standing: Standing) -> Result<(), Failure> {
@@ -96,14 +91,14 @@ fn publish(call: &Call, memory: &mut Memory, standing: Standing) -> Result<(), F
     let mut master = None;
     if let Some(name) = master_attribute(call) {
         if memory.is_promoted {
-            call.set_attribute(&name, &standing.priority.to_string(), None)?;
+            call.refresh_attribute(&name, &standing.priority.to_string())?;
         } else if preemption != Preemption::AtOnce {
             master = master_priority(call, &name)?;
         }
     }
     let now = tried(clock_gettime(ClockId::CLOCK_MONOTONIC), || "the clock cannot be read".into())?;
     let score = memory.score(standing, preemption, master, milliseconds(now.into()));
-    call.set_attribute(attribute, &score.map_or("-INFINITY".to_owned(), |s| s.to_string()), None)
+    call.refresh_attribute(attribute, &score.map_or("-INFINITY".to_owned(), |s| s.to_string()))
 }
 
 fn store(state: &State, memory: Memory) -> Result<(), Failure> {

@@ -34,6 +34,12 @@ pub(super) fn commands(
         command.args(["-c", "exec \"$@\"", "notify"]).args(words).args(appended);
         // A pipe to the executor would break when this agent ends.
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
+        // The parameters hold the arguments of the other scripts, which may run as other users.
+        for (name, _) in std::env::vars_os() {
+            if name.as_encoded_bytes().starts_with(b"OCF_RESKEY_") {
+                command.env_remove(name);
+            }
+        }
         let mut user = call.node_words(&format!("{parameter}_user"))?;
         if user.is_empty() {
             user = call.node_words("user")?;

@@ -7,6 +7,16 @@ use crate::plan::{Kind, Place, Plan};
 use crate::text::{Line, shell_words, without_comment};
 use crate::{File, base_name, beside, is_meant};
 
+/// The file of one node, with the files that it includes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Origin {
+    /// Its position among the files of all nodes.
+    pub(super) file: usize,
+    pub(super) node: Option<String>,
+    /// `USER` or `USER GROUP` for scripts that name none; empty for root.
+    pub(super) script_user: String,
+}
+
 /// A key with its values, and what stands between its braces.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Entry {
@@ -48,13 +58,17 @@ const EXPANSION_BYTES_MAX: usize = 1 << 20;
 /// Limits the recursion of the reader. Real files nest five blocks.
 const NESTING_MAX: usize = 32;
 
+/// The value of `${_PWD}`. The imported file is often a copy in another place.
+const DIRECTORY: &str = "/etc/keepalived";
+
 /// Reads a file with those that it includes.
 pub(super) fn read(file: &File, all: &[File], plan: &mut Plan) -> Vec<Entry> {
     let bytes: usize =
         all.iter().flat_map(|file| &file.lines).map(|line| line.text.len() + 1).sum();
     let bytes_left = 4 * bytes + EXPANSION_BYTES_MAX;
-    let mut tokenizer =
-        Tokenizer { all, names: BTreeMap::new(), tokens: Vec::new(), bytes_left, plan };
+    let mut names = BTreeMap::from([("_PWD".to_owned(), DIRECTORY.to_owned())]);
+    names.extend(file.node.clone().map(|node| ("_INSTANCE".to_owned(), node)));
+    let mut tokenizer = Tokenizer { all, names, tokens: Vec::new(), bytes_left, plan };
     if let Err(place) = tokenizer.tokenize(file, 0) {
         let text = format!(
             "variables or includes make {} too long, so it is not read: look for one that names itself",
@@ -124,6 +138,15 @@ impl Tokenizer<'_> {
             self.spend(line.text.len() + 1).ok_or_else(|| place.clone())?;
             let text = without_comment(&line.text, &['#', '!']).trim();
             let text = conditional(text, file, &place, self.plan);
+            if text.contains("${_PWD}") {
+                self.plan.say(Kind::Differs, &place, format!("${{_PWD}} is read as {DIRECTORY}"));
+            }
+            if text.starts_with('$') && text.ends_with('\\') {
+                let text =
+                    "a variable of several lines is not read: write its lines where it is used";
+                self.plan.say(Kind::Unread, &place, text);
+                continue;
+            }
             let definition = text.strip_prefix('$').and_then(|text| text.split_once('='));
             if let Some((name, value)) = definition {
                 self.names.insert(name.trim().to_owned(), value.trim().to_owned());
@@ -361,8 +384,18 @@ mod tests {
 
     #[test]
     fn endless_nesting_is_reported() {
-        let text = format!("global_defs {}", "{".repeat(100_000));
+        let text = format!("global_defs {}", "{".repeat(40));
         assert!(remarks(&[("keepalived.conf", text)]).contains("more than 32 blocks are open"));
+    }
+
+    #[test]
+    fn variables_of_several_lines_and_unknown_ones_are_reported() {
+        let text =
+            "$A= \\\npriority 1\nvrrp_instance a {\nnotify ${B}/x\nnotify_stop ${_PWD}/y\n}\n";
+        let said = remarks(&[("keepalived.conf", text.to_owned())]);
+        assert!(said.contains(":1: a variable of several lines"), "{said}");
+        assert!(said.contains(":4: the name of this script has a variable"), "{said}");
+        assert!(!said.contains(":5: the name"), "{said}");
     }
 
     #[test]

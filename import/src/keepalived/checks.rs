@@ -27,6 +27,10 @@ const PARAMETERS: [&str; 10] = [
 /// Seconds that an operation gets beyond the time limit of its script. The sum is at least the default of 20.
 const OPERATION_MARGIN: u64 = 10;
 
+/// A misspelled name is compared with this many others, so that the time stays in proportion to the input.
+const SUGGESTIONS_MAX: usize = 100;
+
+/// The kind and the name of a tracked thing.
 pub(super) type Key = (Subject, String);
 
 /// The source of a result that decides on the place of a group.
@@ -98,7 +102,7 @@ impl<'a> Checks<'a> {
             return Some(definition);
         }
         let names = self.definitions.keys().filter(|(subject, _)| *subject == tracked.subject);
-        let names = names.take(super::SUGGESTIONS_MAX).map(|(_, name)| name.as_str());
+        let names = names.take(SUGGESTIONS_MAX).map(|(_, name)| name.as_str());
         let near = model::nearest(&tracked.name, names).and_then(in_file);
         let (key, name) = (tracked.subject.definition_key(), &tracked.name);
         match near {
@@ -138,8 +142,21 @@ impl<'a> Checks<'a> {
     fn only_checks(&mut self, key: &Key, group: &str, plan: &mut Plan) -> bool {
         let script = &self.definitions[key][0];
         let (name, place) = (&script.name, &script.place);
-        match self.purposes.entry(key.clone()).or_insert_with(|| purpose(&script.text, self.files))
-        {
+        let classify = || {
+            let first = purpose(&script.text, self.files);
+            let checks = |purpose: &Purpose| matches!(purpose, Purpose::Checks | Purpose::Unknown);
+            for other in &self.definitions[key][1..] {
+                let own = purpose(&other.text, self.files);
+                if own != first && !(checks(&own) && checks(&first)) {
+                    let text = format!(
+                        "'{name}' does not start or stop the same as at {place}: make both scripts only check, and repeat the import"
+                    );
+                    plan.say(Kind::Unread, &other.place, text);
+                }
+            }
+            first
+        };
+        match self.purposes.entry(key.clone()).or_insert_with(classify) {
             Purpose::Checks => true,
             Purpose::Unknown => {
                 // the command may have a password in it

@@ -40,6 +40,17 @@ pub(super) fn read_notify(
         let text = format!("{} stands twice: the first one counts, as in keepalived", entry.key);
         return plan.say(Kind::Corrected, &entry.place, text);
     }
+    let is_name = |word: &String| {
+        word.starts_with(|c: char| c.is_alphabetic() || c == '_')
+            && word.chars().all(|c| c.is_alphanumeric() || "._-".contains(c))
+    };
+    if !rest.iter().all(is_name) || rest.len() > 2 {
+        let text = format!(
+            "{}: only a user and a group may follow the script. Put arguments in quotes together with the script",
+            entry.key
+        );
+        return plan.say(Kind::Unread, &entry.place, text);
+    }
     let line = command_line(command, &entry.place, plan);
     let user =
         if rest.is_empty() { default_user.to_owned() } else { user(rest, &entry.place, plan) };
@@ -66,12 +77,18 @@ pub(super) fn user(words: &[String], place: &Place, plan: &mut Plan) -> String {
 pub(super) fn command_line(text: &str, place: &Place, plan: &mut Plan) -> String {
     let words = shell_words(text);
     let first = words.first().map_or("", String::as_str);
-    if SHELL_WORDS.contains(&first) || first.starts_with(['<', '(', '$']) {
+    if SHELL_WORDS.contains(&first) || first.starts_with(['<', '(']) || first.starts_with("$(") {
         let remark = "this command needs a shell, so only keepalived 1 ran it: bash runs it now";
         plan.say(Kind::Corrected, place, remark);
         return join(["bash", "-c", text]);
     }
-    if let Some(operator) = shell_operator(text) {
+    if first.contains('$') {
+        plan.say(
+            Kind::Unread,
+            place,
+            "the name of this script has a variable that nothing defines",
+        );
+    } else if let Some(operator) = shell_operator(text) {
         let remark = format!(
             "'{operator}' is passed to the program as an argument, as keepalived 2 does. If a shell must read the line, as in keepalived 1, write \"/bin/sh -c 'LINE'\" and repeat the import"
         );

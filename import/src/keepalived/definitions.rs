@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Origin;
-use super::blocks::Entry;
+use super::blocks::{Entry, Origin};
 use super::commands::{command_line, user};
 use super::keys::meant;
 use super::scripts::{Purpose, purpose};
@@ -163,9 +162,9 @@ impl Definition {
 }
 
 fn script_line(entry: &Entry, plan: &mut Plan) -> String {
-    // Such a line is never run: the cluster takes over its service.
+    // The cluster takes over the service of such a line, so its syntax needs no remark.
     if matches!(purpose(&entry.text(), &[]), Purpose::Keeps(_) | Purpose::Ends) {
-        return entry.text();
+        return join(crate::text::shell_words(&entry.text()));
     }
     if entry.values.len() < 2 {
         return command_line(entry.value(), &entry.place, plan);

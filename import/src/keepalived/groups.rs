@@ -6,6 +6,9 @@ use std::net::IpAddr;
 use super::instances::{Instance, SyncGroup};
 use crate::plan::{Kind, Plan};
 
+/// A cluster has no more nodes, so no instance has more sides.
+const NODES_MAX: usize = 32;
+
 /// The instances that become one resource group.
 #[derive(Debug)]
 pub(super) struct Group {
@@ -75,7 +78,7 @@ fn pair(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instance>> {
         // People also paste the files of both nodes into one.
         let is_pasted = |at: &usize| {
             instance.origin.node.is_none()
-                && pairs[*at].len() < super::NODES_MAX
+                && pairs[*at].len() < NODES_MAX
                 && pairs[*at][0].router_id == instance.router_id
         };
         let mut sharing =

@@ -1,8 +1,7 @@
 //! A `vrrp_instance` or a `vrrp_sync_group` in the file of one node.
 
-use super::Origin;
 use super::addresses::{self, VirtualAddress};
-use super::blocks::Entry;
+use super::blocks::{Entry, Origin};
 use super::commands::{NOTIFY_KEYS, Notifications, read_notify};
 use super::keys::meant;
 use super::routes::Route;

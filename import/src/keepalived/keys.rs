@@ -360,8 +360,9 @@ pub(super) fn meant(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
             let text = format!("'{}' is read as '{key}', which keepalived did not", entry.key);
             plan.say(Kind::Corrected, &entry.place, text);
         }
-        let is_command =
-            key.contains("script") || key.contains("notify") || key.contains("quorum_");
+        let is_command = ["script", "notify", "quorum_", "regex", "path", "process"]
+            .iter()
+            .any(|part| key.contains(part));
         let value = entry.value();
         let is_placeholder = value.contains('|')
             || value.starts_with("${")

@@ -22,29 +22,13 @@ use crate::balancer::VirtualServer;
 use crate::plan::{Kind, Place, Plan};
 use crate::service::{self, Mail};
 use crate::{File, Format, Names};
-use blocks::Entry;
 pub(crate) use blocks::includes;
+use blocks::{Entry, Origin};
 use definitions::Definition;
 use groups::Group;
 use instances::{Instance, SyncGroup};
 pub(crate) use scripts::named as scripts_named;
 use tracking::Subject;
-
-/// A cluster has no more nodes, so no instance has more sides.
-const NODES_MAX: usize = 32;
-
-/// A misspelled name is compared with this many others, so that the time stays in proportion to the input.
-const SUGGESTIONS_MAX: usize = 100;
-
-/// The file of one node, with the files that it includes.
-#[derive(Clone, Debug, Default)]
-struct Origin {
-    /// Its position among the files of all nodes.
-    file: usize,
-    node: Option<String>,
-    /// `USER` or `USER GROUP` for scripts that name none; empty for root.
-    script_user: String,
-}
 
 /// The contents of the files of all nodes.
 #[derive(Debug, Default)]
@@ -53,6 +37,8 @@ struct Config {
     definitions: BTreeMap<checks::Key, Vec<Definition>>,
     sync_groups: Vec<SyncGroup>,
     instances: Vec<Instance>,
+    /// The names that the instances above the current block of the current file track.
+    tracked_so_far: BTreeSet<checks::Key>,
     servers: Vec<VirtualServer>,
     /// The position in `servers` of each address and protocol.
     server_positions: BTreeMap<(String, Option<String>), usize>,
@@ -159,6 +145,7 @@ impl Config {
         for block in with_key("global_defs") {
             self.global(block, &mut origin, plan);
         }
+        self.tracked_so_far.clear();
         let server_groups: Vec<&Entry> = with_key("virtual_server_group").collect();
         for block in &blocks {
             match block.key.as_str() {
@@ -167,7 +154,13 @@ impl Config {
                 "vrrp_track_process" => self.define(block, Subject::Process, &origin, plan),
                 "vrrp_track_file" => self.define(block, Subject::File, &origin, plan),
                 "vrrp_sync_group" => self.sync_groups.push(SyncGroup::read(block, &origin, plan)),
-                "vrrp_instance" => self.instances.push(Instance::read(block, &origin, plan)),
+                "vrrp_instance" => {
+                    let instance = Instance::read(block, &origin, plan);
+                    let tracked = instance.tracked.iter();
+                    self.tracked_so_far
+                        .extend(tracked.map(|line| (line.subject, line.name.clone())));
+                    self.instances.push(instance);
+                }
                 "virtual_server" => {
                     let user = Some(origin.script_user.as_str()).filter(|user| !user.is_empty());
                     for server in servers::read(block, &server_groups, user, plan) {
@@ -186,7 +179,6 @@ impl Config {
     fn define(&mut self, block: &Entry, subject: Subject, origin: &Origin, plan: &mut Plan) {
         let definition = Definition::read(block, subject, origin, plan);
         let sides = self.definitions.entry((subject, definition.name.clone())).or_default();
-        let is_in_file = |tracked: &Instance| tracked.origin.file == origin.file;
         match sides.iter().find(|known| known.origin.file == origin.file) {
             Some(known) if known.has_effect_of(&definition) => {}
             Some(known) => {
@@ -197,8 +189,8 @@ impl Config {
                 plan.say(Kind::Unread, &block.place, text);
             }
             None => {
-                if self.instances.last().is_some_and(is_in_file) {
-                    let text = "stands below an instance, for which keepalived did not find it: it counts now";
+                if self.tracked_so_far.contains(&(subject, definition.name.clone())) {
+                    let text = "stands below an instance that tracks it, where keepalived did not find it: it counts now";
                     plan.say(Kind::Corrected, &block.place, text);
                 }
                 sides.push(definition);
@@ -291,16 +283,6 @@ fn form_cluster(
     plan: &mut Plan,
 ) {
     let pairs = || groups.iter().flat_map(|group| &group.members);
-    let mut nodes: Vec<(String, Vec<String>)> = Vec::new();
-    for node in named {
-        let given = names.iter().filter(|(_, name)| *name == node).map(|(ip, _)| ip.clone());
-        let mut addresses: Vec<String> = given.collect();
-        if addresses.is_empty() {
-            let own = pairs().flatten().filter(|side| side.origin.node.as_ref() == Some(node));
-            addresses.extend(own.filter_map(|instance| instance.own_address.clone()).take(1));
-        }
-        nodes.push((node.clone(), addresses));
-    }
     // an instance was lost after three advertisements and a moment
     let token = pairs().flatten().map(|instance| instance.advert_ms * 3).min();
     let place: Place = files.first().map(|file| file.place(0)).unwrap_or_default();
@@ -310,7 +292,7 @@ fn form_cluster(
     }
     // fewer than a second would take a busy node for a lost one
     let token = token.map(|ms| ms.max(corosync_conf::TOKEN_MS_SAFE));
-    if nodes.len() < 2 {
+    if named.len() < 2 {
         if !plan.facts.has_cluster {
             let token = token.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
             let text = format!("form the cluster first: pcs cluster setup NAME NODE NODE{token}");
@@ -318,9 +300,32 @@ fn form_cluster(
         }
         return;
     }
-    // all nodes have an address, or none
-    if nodes.iter().any(|(_, addresses)| addresses.is_empty()) {
-        nodes.iter_mut().for_each(|(_, addresses)| addresses.clear());
-    }
+    let instances: Vec<&Instance> = pairs().flatten().collect();
+    let nodes = links(&instances, named, names, &place, plan);
     service::form_cluster("keepalived", &nodes, token, &place, plan);
+}
+
+/// Returns the nodes with the addresses of their links: those that the user named, or else keepalived's own.
+fn links(
+    instances: &[&Instance],
+    members: &[String],
+    names: &Names,
+    place: &Place,
+    plan: &mut Plan,
+) -> Vec<(String, Vec<String>)> {
+    let service::Links { nodes, named, .. } = service::Links::of(members, names, place, plan);
+    let source = |node: &String| {
+        let mut own = instances.iter().filter(|side| side.origin.node.as_ref() == Some(node));
+        Some((node.clone(), vec![own.find_map(|side| side.own_address.clone())?]))
+    };
+    let sources: Option<Vec<_>> = members.iter().map(source).collect();
+    let interfaces: BTreeSet<&str> = instances.iter().map(|side| side.interface.as_str()).collect();
+    if named == 0 && (sources.is_none() || interfaces.len() > 1) && !interfaces.is_empty() {
+        let list = Vec::from_iter(interfaces.into_iter().take(8)).join(", ");
+        let text = format!(
+            "keepalived watched its peer on {list}. If the cluster's link is in another network and only that one fails, both nodes take the addresses: add a link with 'pcs import NODE=ADDRESS …'"
+        );
+        plan.say(Kind::Differs, place, text);
+    }
+    sources.filter(|_| named == 0).unwrap_or(nodes)
 }

@@ -80,8 +80,9 @@ impl Route {
                 }
                 _ if TYPES.contains(&name) => route.kind = Some(name.to_owned()),
                 _ if OPTIONS.contains(&name) => {
-                    let mut value = words.next().unwrap_or_default();
+                    let (mut family, mut value) = (None, words.next().unwrap_or_default());
                     if name == "via" && ["inet", "inet6"].contains(&value) {
+                        family = Some(value);
                         value = words.next().unwrap_or_default();
                     }
                     if value.is_empty() || (["via", "src"].contains(&name) && !is_ip(value)) {
@@ -90,7 +91,13 @@ impl Route {
                         plan.say(Kind::Unread, &line.place, text);
                         return None;
                     }
-                    route.set(name, value);
+                    // Only an IPv4 route needs the family of its gateway.
+                    if family == Some("inet6") && route.destination.contains('.') {
+                        route.set(name, "");
+                        route.set("inet6", value);
+                    } else {
+                        route.set(name, value);
+                    }
                 }
                 "default6" if route.destination.is_empty() => route.destination = "::/0".to_owned(),
                 _ if route.destination.is_empty() && is_destination(name) => {
@@ -112,7 +119,7 @@ impl Route {
     }
 
     fn set(&mut self, name: &str, value: &str) {
-        let is_of_hop = ["via", "dev", "weight", "onlink", "realms"].contains(&name)
+        let is_of_hop = ["via", "inet6", "dev", "weight", "onlink", "realms"].contains(&name)
             && !self.options.iter().any(|(name, _)| name == "or");
         let options = self.hops.last_mut().filter(|_| is_of_hop).unwrap_or(&mut self.options);
         options.push((name.to_owned(), value.to_owned()));

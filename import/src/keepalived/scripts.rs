@@ -113,16 +113,25 @@ fn ends_keepalived(text: &str) -> bool {
     })
 }
 
-fn restarts(text: &str) -> bool {
-    let starts = |line: &str| {
-        let words: Vec<&str> = line.split_whitespace().collect();
-        words.windows(2).any(|pair| {
-            (["start", "restart"].contains(&pair[0]) && pair[1] != "keepalived")
-                || (["start", "restart"].contains(&pair[1].trim_end_matches(';'))
-                    && !pair[0].contains("keepalived"))
-        })
+/// Returns the program or unit that a command starts or restarts.
+fn started(command: &str) -> Option<&str> {
+    let is_prefix = |word: &&str| {
+        is_shell(word) || ["then", "else", "do", "if", "!", "{", "(", "nohup"].contains(word)
     };
-    commands(text).any(starts)
+    let words =
+        command.split_whitespace().skip_while(is_prefix).filter(|word| !word.starts_with("--"));
+    let words: Vec<&str> = words.map(|word| word.trim_matches(['"', '\'', '(', ')'])).collect();
+    let is_start = |word: &str| ["start", "restart"].contains(&word);
+    match words.as_slice() {
+        [tool, verb, unit, ..] if base_name(tool) == "systemctl" && is_start(verb) => Some(unit),
+        [tool, name, verb, ..] if base_name(tool) == "service" && is_start(verb) => Some(name),
+        [script, verb, ..] if script.contains("init.d/") && is_start(verb) => Some(script),
+        _ => None,
+    }
+}
+
+fn restarts(text: &str) -> bool {
+    commands(text).filter_map(started).any(|name| !name.contains("keepalived"))
 }
 
 /// Returns the service that a script starts or looks for.
@@ -133,17 +142,9 @@ fn service(text: &str) -> Option<String> {
         let name = name.strip_suffix(".service").unwrap_or(name);
         (!name.is_empty() && name != "keepalived").then(|| name.to_owned())
     };
-    let started = commands(text).find_map(|line| {
-        let words: Vec<&str> = line.split_whitespace().collect();
-        words.windows(2).find_map(|pair| {
-            let is_start = |word: &str| ["start", "restart"].contains(&word.trim_end_matches(';'));
-            if pair[0] != "service" && is_start(pair[1]) && pair[0] != "systemctl" {
-                return name_of(pair[0]);
-            }
-            if is_start(pair[0]) { name_of(pair[1]) } else { None }
-        })
-    });
-    started
+    commands(text)
+        .filter_map(started)
+        .find_map(name_of)
         .or_else(|| {
             LOOKS.iter().find_map(|look| {
                 let (_, rest) = text.split_once(look)?;
@@ -165,6 +166,8 @@ mod tests {
             "killall -0 haproxy",
             "/usr/bin/killall -0 nginx",
             "pidof haproxy",
+            "grep -q start /run/app.state",
+            "curl -f localhost || logger \"backend down, please restart it\"",
             "/usr/bin/systemctl is-active nginx",
             "/bin/bash -c \"[[ $(netstat -anp | grep 9443) != '' ]]\"",
         ] {
