@@ -33,7 +33,7 @@ const STABLE: Duration = Duration::from_secs(2);
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The timeout after the first difference, when the test has already failed.
-const SHORT_TIMEOUT: Duration = Duration::from_secs(6);
+const SHORT_TIMEOUT: Duration = Duration::from_secs(15);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
