@@ -221,8 +221,12 @@ impl Planning {
     }
 
     /// Notes a result that came while the scheduler is at work.
+    ///
+    /// A result that follows a change voids the answer. The change would have aborted that plan, so the result
+    /// must not release its actions. This cannot go on for ever, because no new operation begins meanwhile.
     pub(in crate::core) fn note_result(&mut self, key: &OperationKey, as_wanted: bool) {
         if let Request::Asked(asked) = &mut self.request {
+            asked.void |= !asked.overtaken.is_empty();
             asked.early_results.insert(key.clone(), as_wanted);
         }
     }

@@ -278,6 +278,26 @@ fn many_changes_cost_few_plans_and_steady_ones_cannot_stop_everything() {
 }
 
 #[test]
+fn a_slow_plan_does_not_act_on_a_result_that_followed_a_change() {
+    let mut world = World::formed();
+    let actions = [operation(1, "start", 2, 0, &[]), operation(2, "start", 3, 0, &[1])].concat();
+    world.graphs.extend([graph(&actions), graph(&actions)]);
+    world.tell(Event::Replan { reason: "first".into() });
+    world.pass(10);
+    let start = world.one();
+    world.scheduler = false;
+    world.tell(Event::Replan { reason: "second".into() });
+    world.pass(10);
+    let outdated = world.answer();
+    let (name, value) = ("#health-check".to_owned(), Some("1".to_owned()));
+    world.tell(Event::Attribute(Changed { node: NodeId(2), set: None, name, value }));
+    world.ends(&start, 0);
+    world.pass(2_000);
+    world.tell(outdated);
+    assert_eq!(world.sent(), [""; 0]);
+}
+
+#[test]
 fn an_attribute_that_nothing_reads_is_shown_and_needs_no_plan() {
     let mut world = World::formed();
     let asked = world.asked.len();
