@@ -26,13 +26,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     match call.action.as_str() {
         "start" => {
             state.check()?;
-            let is_good = run(call)?;
-            let first = if call.node_flag("init_fail")? {
-                Memory { is_good: false, others: 0 }.with(is_good, needed(call)?)
-            } else {
-                Memory { is_good, others: 0 }
-            };
-            record(call, &state, first)
+            record(call, &state, Memory { is_good: run(call)?, others: 0 })
         }
         "stop" => {
             state.remove()?;

@@ -126,6 +126,7 @@ impl VirtualServer {
     /// Adds the resource. It joins the group of its address; with a firewall mark for an address, `group`. Says whether
     /// there was enough for one.
     pub(crate) fn create(&self, group: Option<&str>, plan: &mut Plan) -> bool {
+        plan.at(&self.place);
         if self.servers.is_empty() {
             let text = format!("{} has no real server: it is left out", self.address);
             plan.say(Kind::Todo, &self.place, text);

@@ -237,6 +237,53 @@ fn usable_token(ms: u64, place: &Place, plan: &mut Plan) -> u64 {
     }
 }
 
+/// The links of a new cluster.
+pub(crate) struct Links {
+    /// Each node with its address on each link; without any, its name is the only link.
+    pub(crate) nodes: Vec<(String, Vec<String>)>,
+    /// The number of links that the user named with `NODE=ADDRESS`.
+    pub(crate) named: usize,
+    /// Whether the nodes' names give a link besides those.
+    pub(crate) names_are_link: bool,
+}
+
+impl Links {
+    /// A named address is a link in addition to that of the node's name. If it were the only link, its loss would
+    /// make both nodes start the service in the clients' network.
+    pub(crate) fn of(
+        members: &[String],
+        names: &std::collections::BTreeMap<String, String>,
+        place: &Place,
+        plan: &mut Plan,
+    ) -> Self {
+        let mut nodes: Vec<(String, Vec<String>)> = Vec::new();
+        let mut names_are_link = true;
+        for node in members {
+            let mut addresses = Vec::new();
+            for (address, name) in names.iter().filter(|(_, name)| name.eq_ignore_ascii_case(node))
+            {
+                let resolved = plan.facts.resolved.get(name);
+                names_are_link &=
+                    resolved.is_none_or(|own| !own.is_empty() && !own.contains(address));
+                addresses.push(address.clone());
+            }
+            nodes.push((node.clone(), addresses));
+        }
+        let named = nodes.iter().map(|(_, addresses)| addresses.len()).min().unwrap_or(0);
+        for (node, addresses) in &mut nodes {
+            for address in addresses.split_off(named) {
+                let text =
+                    format!("{node}={address} is not used: name as many addresses for each node");
+                plan.say(Kind::Unread, place, text);
+            }
+            if named > 0 && names_are_link {
+                addresses.insert(0, node.clone());
+            }
+        }
+        Self { nodes, named, names_are_link }
+    }
+}
+
 /// Forms a cluster of nodes with their addresses, if these are known.
 pub(crate) fn form_cluster(
     name: &str,

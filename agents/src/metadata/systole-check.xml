@@ -51,13 +51,6 @@ At most this many such processes may run.
       <shortdesc lang="en">Most processes</shortdesc>
       <content type="string" default=""/>
     </parameter>
-    <parameter name="init_fail" reloadable="1">
-      <longdesc lang="en">
-If true, the attribute starts as 0 and needs all its successes. Otherwise the first result decides.
-      </longdesc>
-      <shortdesc lang="en">Start as failed</shortdesc>
-      <content type="string" default="false"/>
-    </parameter>
     <parameter name="name" unique-group="name">
       <longdesc lang="en">
 Name of the attribute, for use in rules.

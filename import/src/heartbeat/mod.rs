@@ -94,33 +94,10 @@ fn form_cluster(settings: &HaCf, names: &Names, plan: &mut Plan) {
     service::form_cluster(&settings.name, &nodes, settings.deadtime_ms, &settings.place, plan);
 }
 
-/// Returns the nodes with the addresses of their links.
-///
-/// A named address is a link in addition to that of the node's name. If it were the only link, its loss would make
-/// both nodes start the service in the clients' network.
+/// Returns the nodes with the addresses of their links, and says what becomes of Heartbeat's links.
 fn links(settings: &HaCf, names: &Names, plan: &mut Plan) -> Vec<(String, Vec<String>)> {
-    let mut nodes: Vec<(String, Vec<String>)> = Vec::new();
-    let mut names_are_link = true;
-    for node in &settings.nodes {
-        let mut addresses = Vec::new();
-        for (address, name) in names.iter().filter(|(_, name)| name.eq_ignore_ascii_case(node)) {
-            let resolved = plan.facts.resolved.get(name);
-            names_are_link &= resolved.is_none_or(|own| !own.is_empty() && !own.contains(address));
-            addresses.push(address.clone());
-        }
-        nodes.push((node.clone(), addresses));
-    }
-    let count = nodes.iter().map(|(_, addresses)| addresses.len()).min().unwrap_or(0);
-    for (node, addresses) in &mut nodes {
-        for address in addresses.split_off(count) {
-            let text =
-                format!("{node}={address} is not used: name as many addresses for each node");
-            plan.say(Kind::Unread, &settings.place, text);
-        }
-        if count > 0 && names_are_link {
-            addresses.insert(0, node.clone());
-        }
-    }
+    let service::Links { nodes, named: count, names_are_link } =
+        service::Links::of(&settings.nodes, names, &settings.place, plan);
     let (kind, advice) = match count {
         _ if plan.facts.has_cluster => (Kind::Left, "the cluster keeps its links"),
         0 => (

@@ -11,7 +11,7 @@ use crate::plan::{Command, Kind, Plan, has_secret};
 use crate::service::duration;
 
 /// The parameters of `ocf:systole:check`, in the order in which they are shown.
-const PARAMETERS: [&str; 10] = [
+const PARAMETERS: [&str; 9] = [
     "command",
     "process",
     "match",
@@ -20,7 +20,6 @@ const PARAMETERS: [&str; 10] = [
     "timeout",
     "failures",
     "successes",
-    "init_fail",
     "user",
 ];
 

@@ -108,7 +108,8 @@ impl Definition {
             }
             "file" => return value.clone_into(&mut self.text),
             "user" => ("user", Some(user(&entry.values, place, plan))),
-            "init_fail" => ("init_fail", Some("true".to_owned())),
+            // Every check counts as failed until its first result. In keepalived, too, that result decides alone.
+            "init_fail" => return,
             "full_command" if self.parameters.contains_key("match") => return,
             "full_command" => ("match", Some("command".to_owned())),
             "param_match" if value.is_empty() => ("match", Some("exact".to_owned())),
