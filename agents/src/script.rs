@@ -17,12 +17,15 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     // Heartbeat monitored nothing, so some scripts never say that they run. This file exists from a successful start
     // until the script says so for the first time.
     let unconfirmed = State::of(call, "state", "/run/systole-script", "");
+    // This file exists while the service may run: from a start, or a status that says so, until a successful stop.
+    let started = unconfirmed.with_suffix(":started");
     let script = Script::find(call);
     match call.action.as_str() {
         "start" => {
             let script = script?;
+            started.check()?;
+            started.write("")?;
             if !script.is_running()? {
-                unconfirmed.check()?;
                 script.run("start")?;
                 if !script.is_running()? {
                     note(
@@ -33,9 +36,16 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             }
             Ok(OcfCode::Ok)
         }
-        "monitor" if script.is_err() && call.is_probe() => Ok(OcfCode::NotRunning),
-        // the cluster stops a resource whose start has failed
-        "stop" if script.is_err() && !unconfirmed.exists() => Ok(OcfCode::Ok),
+        action if script.is_err() && (action == "stop" || call.is_probe()) => match script {
+            // not `NotInstalled`: the cluster reads that result of a probe as "stopped"
+            Err(failure) if started.exists() || unconfirmed.exists() => fail(
+                OcfCode::UnknownError,
+                format!("the service may still run, but {}", failure.reason),
+            ),
+            // the cluster stops a resource whose start has failed
+            _ if action == "stop" => Ok(OcfCode::Ok),
+            _ => Ok(OcfCode::NotRunning),
+        },
         "stop" => {
             let script = script?;
             if let Err(failure) = script.run("stop") {
@@ -46,10 +56,14 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
                 note(&failure.reason);
             }
             unconfirmed.remove()?;
+            started.remove()?;
             Ok(OcfCode::Ok)
         }
         "monitor" | "status" => {
             if script?.is_running()? {
+                if !started.exists() {
+                    started.write("")?;
+                }
                 unconfirmed.remove()?;
                 return Ok(OcfCode::Ok);
             }
@@ -135,6 +149,33 @@ mod tests {
         }
         for stopped in ["", "stopped", "db is not running", "NOT running", "look"] {
             assert!(!says_running(stopped), "{stopped}");
+        }
+    }
+
+    #[test]
+    fn a_service_whose_script_disappears_does_not_count_as_stopped() {
+        for first in ["start", "monitor"] {
+            let folder = tempfile::tempdir().unwrap();
+            let path = |name: &str| folder.path().join(name).display().to_string();
+            let (script, text, state) = (path("sh"), path("text"), path("state"));
+            std::fs::write(&text, "echo running").unwrap();
+            let parameters = [("script", &*script), ("arguments", &text), ("state", &state)];
+            for (exists, action, code) in [
+                (false, "start", Err(OcfCode::NotInstalled)),
+                (false, "stop", Ok(OcfCode::Ok)),
+                (true, first, Ok(OcfCode::Ok)),
+                (false, "stop", Err(OcfCode::UnknownError)),
+                (false, "monitor", Err(OcfCode::UnknownError)),
+                (true, "stop", Ok(OcfCode::Ok)),
+                (false, "stop", Ok(OcfCode::Ok)),
+                (false, "monitor", Ok(OcfCode::NotRunning)),
+            ] {
+                std::os::unix::fs::symlink(if exists { "/bin/sh" } else { "missing" }, &script)
+                    .unwrap();
+                let result = act(&call("script", action, &parameters));
+                assert_eq!(result.map_err(|failure| failure.code), code, "{action} after {first}");
+                std::fs::remove_file(&script).unwrap();
+            }
         }
     }
 

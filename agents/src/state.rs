@@ -37,6 +37,13 @@ impl State {
         Self { path: path.into() }
     }
 
+    /// Returns the state file whose name is this one's with a suffix.
+    pub(crate) fn with_suffix(&self, suffix: &str) -> Self {
+        let mut path = self.path.clone().into_os_string();
+        path.push(suffix);
+        Self::at(path)
+    }
+
     /// Returns the state files beside this one whose names begin alike.
     pub(crate) fn others(&self, prefix: &str) -> Vec<Self> {
         let directory = self.path.parent().unwrap_or(Path::new("/"));

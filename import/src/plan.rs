@@ -243,6 +243,11 @@ impl Command {
             .fold(self, |command, (name, value)| command.option(name.as_ref(), value))
     }
 
+    /// Returns this command with `--force`.
+    pub fn forced(&self) -> Self {
+        self.clone().word("--force")
+    }
+
     /// Returns the words behind `pcs`, secrets among them.
     pub fn argv(&self) -> Vec<String> {
         self.words.iter().map(|word| word.text.clone()).collect()
@@ -427,6 +432,15 @@ impl Plan {
         let mut positions = 0..;
         self.commands.retain(|command| positions.next().is_some_and(|at| keep(at, command)));
         self.groups = self.commands.iter().filter_map(Command::group).map(str::to_owned).collect();
+    }
+
+    /// Appends `--force` to the commands at these positions.
+    pub fn force(&mut self, positions: &BTreeSet<usize>) {
+        for at in positions {
+            if let Some(command) = self.commands.get_mut(*at) {
+                *command = command.forced();
+            }
+        }
     }
 
     /// Turns the commands that `pcs` refuses into remarks. `reasons` has the reason for each position in `commands`.

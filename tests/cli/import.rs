@@ -138,6 +138,69 @@ fn every_command_can_be_forced() {
 }
 
 #[test]
+fn a_printed_command_that_needs_force_has_it() {
+    let home = Home::new();
+    home.write(
+        "crm.txt",
+        "primitive a ocf:pacemaker:Dummy\nprimitive v1 ocf:pacemaker:Dummy meta remote-node=gu\n",
+    );
+    assert!(home.pcs("import crm.txt").contains("crm.txt:2: this command is refused"));
+    let printed = home.pcs("import crm.txt --force");
+    let forced: Vec<&str> = printed.lines().filter(|line| line.ends_with(" --force")).collect();
+    assert!(matches!(forced[..], [line] if line.contains(" create v1 ")), "{printed}");
+    home.write("commands", &printed);
+    let said = home.shell(". ./commands");
+    assert!(!said.contains("Error") && home.document().contains(r#"id="v1""#), "{said}");
+}
+
+#[test]
+fn fence_devices_keep_the_locations_and_the_role_of_their_group_or_clone() {
+    let text = "primitive a ocf:pacemaker:Dummy\nprimitive f1 stonith:fence_nowhere\n\
+                primitive f2 stonith:fence_nowhere\nprimitive f3 stonith:fence_nowhere\n\
+                group fg f1 f2 meta target-role=Stopped\nclone node1 f3\n\
+                location l fg -inf: n1\nlocation m a 100: node1\ntag t fg\n";
+    let home = Home::new();
+    home.write("crm.txt", text);
+    let printed = home.pcs("import crm.txt");
+    assert!(!printed.contains("exit "), "{printed}");
+    for wanted in ["add l f1 n1 ", "add l-2 f2 n1 ", "add m a node1 ", "tag create t f1 f2\n"] {
+        assert!(printed.contains(wanted), "{wanted}: {printed}");
+    }
+    let stopped = printed.lines().filter(|line| line.contains("target-role=Stopped"));
+    let stopped: Vec<&str> = stopped.filter_map(|line| line.split(' ').nth(3)).collect();
+    assert_eq!(stopped, ["f1", "f2"], "{printed}");
+    for constraint in [
+        "colocation x inf: a node1",
+        "colocation x inf: a f3",
+        "order x Mandatory: node1:start a",
+        "colocation x -inf: t a",
+    ] {
+        home.write("crm.txt", &format!("{text}{constraint}\n"));
+        let printed = home.pcs("import crm.txt");
+        assert!(printed.contains("crm.txt:10: 'x' is left out"), "{printed}");
+        assert!(!printed.contains("id=x") && printed.ends_with("exit 1\n"), "{printed}");
+    }
+}
+
+#[test]
+fn a_remark_in_haresources_that_may_hold_services_is_not_understood() {
+    let home = heartbeat();
+    for (rest, shown, is_understood) in [
+        ("my~svc httpd", "my~svc httpd", false),
+        ("mysql,", "mysql,", false),
+        ("~svc httpd", "~svc httpd", false),
+        ("~svc db::geheim", "~svc db::***", false),
+        ("网站 服务", "网站 服务", true),
+    ] {
+        home.write("ha.d/haresources", &format!("ser1 10.0.0.9/24/eth0 {rest}\n"));
+        let printed = home.bare("import ha.d");
+        assert!(printed.contains(&format!("'{shown}' is read as a remark")), "{printed}");
+        assert_eq!(!printed.ends_with("exit 1\n"), is_understood, "{printed}");
+        assert!(!printed.contains("geheim"), "{printed}");
+    }
+}
+
+#[test]
 fn files_that_one_includes_are_read_from_their_folder() {
     let home = Home::new();
     home.write("k/keepalived.conf", "include conf.d/*.conf\ninclude more/web.conf\n");

@@ -4,7 +4,8 @@
   <longdesc lang="en">
 Runs a resource script of Heartbeat with its arguments, followed by start, stop or status. The resource runs if
 status prints "running" or "OK", but not "not running"; the exit status of status does not count. After a
-successful start the resource counts as running until status has said so for the first time.
+successful start the resource counts as running until status has said so for the first time. If the script
+disappears while the resource runs, stop fails.
   </longdesc>
   <shortdesc lang="en">Resource script of Heartbeat</shortdesc>
   <parameters>
@@ -24,7 +25,8 @@ Arguments in front of the action, separated by blanks. No shell reads them.
     </parameter>
     <parameter name="state" unique-group="state">
       <longdesc lang="en">
-File that exists from a start until status says for the first time that the resource runs.
+File that exists from a start until status says for the first time that the resource runs. A second file, with
+":started" appended to this name, exists until a successful stop.
       </longdesc>
       <shortdesc lang="en">State file</shortdesc>
       <content type="string" default="/run/systole-script-RESOURCE_ID"/>

@@ -3,6 +3,7 @@
 mod alerts;
 mod clones;
 mod constraints;
+mod devices;
 mod fencing;
 mod groups;
 pub(crate) mod objects;
@@ -12,6 +13,8 @@ mod rules;
 mod settings;
 mod tags;
 mod xml;
+
+use std::collections::BTreeSet;
 
 use crate::plan::{Command, Kind, Plan, quote};
 use crate::{File, Format};
@@ -24,7 +27,7 @@ const CONSTRAINTS: [&str; 5] = ["location", "colocation", "collocation", "order"
 pub(crate) fn import(files: &[File], plan: &mut Plan) {
     for file in files.iter().filter(|file| file.format == Format::Crmsh) {
         let mut objects = objects::read(file, plan);
-        groups::free_fence_devices(&mut objects, plan);
+        let devices = devices::FreedDevices::take_from(&mut objects, plan);
         let each = |kinds: &[&str], plan: &mut Plan, create: &dyn Fn(&Object, &mut Plan)| {
             for object in objects.iter().filter(|object| kinds.contains(&object.kind.as_str())) {
                 if plan.is_full() {
@@ -42,12 +45,16 @@ pub(crate) fn import(files: &[File], plan: &mut Plan) {
         each(&["tag"], plan, &|object, plan| {
             let id = object.word(0).trim_end_matches(':');
             let members = object.words.iter().skip(1).filter(|word| *word != ":");
+            let mut seen = BTreeSet::new();
+            let members = members.filter(|member| seen.insert(*member));
+            let members = members.flat_map(|member| devices.replacing(member));
             plan.run(Command::new("tag create").word(id).words(members));
         });
         let (clones, groups) = (clones::Clones::of(&objects), groups::Groups::of(&objects));
         let tags = tags::Tags::of(&objects);
         each(&CONSTRAINTS, plan, &|object, plan| {
             let object = tags.written_out(object, plan);
+            let object = object.and_then(|object| devices.named_in(object, plan));
             if let Some(object) = object.and_then(|object| clones.named_in(&object, plan)) {
                 constraints::create(&object, &groups, plan);
             }

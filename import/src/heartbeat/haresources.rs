@@ -68,6 +68,22 @@ fn is_resource_name(word: &str) -> bool {
     is_address(word) || (has_start && !name.starts_with("//") && name.chars().all(is_allowed))
 }
 
+/// Reports the rest of a line, from the first word that cannot be a node or a script.
+fn report_remark(words: &[&str], place: &Place, plan: &mut Plan) {
+    let Some(first) = words.first() else { return };
+    let may_have_resource = first.starts_with(|c: char| c.is_ascii_alphanumeric())
+        || words.iter().any(|word| word.contains("::") || is_resource_name(word));
+    // any argument of a script may be a password
+    let shown = words.iter().map(|word| match word.split_once("::") {
+        Some((script, _)) if !is_address(word) => format!("{script}::***"),
+        _ => (*word).to_owned(),
+    });
+    let rest = shown.collect::<Vec<_>>().join(" ");
+    let rest = model::secret::mask("", &rest, false);
+    let text = format!("'{rest}' is read as a remark: its first word cannot be a node or a script");
+    plan.say(if may_have_resource { Kind::Unread } else { Kind::Corrected }, place, text);
+}
+
 /// Reads the lines. `nodes` are those of ha.cf, if that is there.
 pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group> {
     let mut groups: Vec<Group> = Vec::new();
@@ -87,16 +103,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
         let words: Vec<&str> = text.trim_end().trim_end_matches('\\').split_whitespace().collect();
         let (words, remark) =
             words.split_at(words.iter().take_while(|word| is_resource_name(word)).count());
-        if let Some(word) = remark.first() {
-            // a remark does not look like a resource with arguments or like an address
-            let has_resource = remark.iter().any(|word| word.contains("::") || is_address(word));
-            let kind = if has_resource { Kind::Unread } else { Kind::Corrected };
-            let word = word.split("::").next().unwrap_or_default();
-            let text = format!(
-                "'{word}' cannot be a node or a script: the line from there on is read as a remark"
-            );
-            plan.say(kind, &place, text);
-        }
+        report_remark(remark, &place, plan);
         let Some((first, rest)) = words.split_first() else {
             continues = is_open;
             continue;

@@ -51,6 +51,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         asks_cluster: context.is_live() && current.is_some(),
         needs_kernel: context.is_live() && applies,
         needs_agents: applies,
+        forces_steps: applies && context.has("--force"),
     };
     let is_new = current.is_none();
     let mut before = current.unwrap_or_else(|| new_cluster(&plan));
@@ -62,6 +63,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         |command: &&Command| command.created_id().is_some_and(|id| pcs::ids::exists(&before, id));
     let taken = refused.clone().find(is_taken).map(Command::shown);
     let first_refused = refused.map(Command::shown).next();
+    plan.force(&trial.forced);
     plan.set_aside(&trial.refusals);
     if !applies {
         if !context.as_json(|| as_json(&plan))? {
@@ -98,7 +100,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             ));
         }
     }
-    let Trial { document, refusals, warnings } = trial;
+    let Trial { document, refusals, warnings, .. } = trial;
     for message in warnings.iter().chain(&notes) {
         print_error(message);
     }

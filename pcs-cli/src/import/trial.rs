@@ -1,6 +1,6 @@
 //! Runs the commands of an import on a copy of the configuration.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use import::Command;
@@ -20,6 +20,8 @@ pub(super) struct Conditions {
     pub(super) needs_kernel: bool,
     /// Whether the agents must be installed.
     pub(super) needs_agents: bool,
+    /// Whether every command is forced. Commands that are only printed must work as they are written.
+    pub(super) forces_steps: bool,
 }
 
 /// The result of a trial.
@@ -29,6 +31,8 @@ pub(super) struct Trial {
     pub(super) document: Element,
     /// The reason for each refused command, by its number.
     pub(super) refusals: BTreeMap<usize, String>,
+    /// The numbers of the commands that were accepted only with the word `--force`.
+    pub(super) forced: BTreeSet<usize>,
     /// The warnings of the accepted commands.
     pub(super) warnings: Vec<String>,
 }
@@ -45,15 +49,29 @@ pub(super) fn run(
     let agents = std::mem::replace(&mut context.agents, batch);
     let mut store = Store::new(before.clone(), &context.agents);
     let (mut refusals, mut warnings) = (BTreeMap::new(), Vec::new());
+    let mut forced = BTreeSet::new();
+    let may_add_force = context.has("--force") && !conditions.forces_steps;
     for (number, command) in commands {
-        match step(context, &mut store, command, conditions) {
+        let mut result = step(context, &mut store, command, conditions);
+        if may_add_force && result.is_err() && command.xml().is_none() {
+            match step(context, &mut store, &command.forced(), conditions) {
+                Ok(messages) => {
+                    forced.insert(*number);
+                    result = Ok(messages);
+                }
+                // the command does not take the option, so the first reason counts
+                Err(reason) if reason.contains("--force") => {}
+                Err(reason) => result = Err(reason),
+            }
+        }
+        match result {
             Ok(messages) => warnings.extend(messages),
             Err(reason) => drop(refusals.insert(*number, reason)),
         }
     }
     (context.planning, context.stdout) = own;
     context.agents = agents;
-    Trial { document: store.document(), refusals, warnings }
+    Trial { document: store.document(), refusals, forced, warnings }
 }
 
 /// Runs a command on the elements that it needs. Returns its warnings, or the reason why it is refused.
@@ -99,7 +117,7 @@ fn attempt(
         Some("director") => conditions.needs_kernel,
         _ => conditions.asks_cluster,
     };
-    let mut force = context.has("--force");
+    let mut force = conditions.forces_steps;
     loop {
         context.planning = Some(Planning::of(document.clone()));
         let failures = context.agents.failed_lookups();
