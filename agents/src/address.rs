@@ -118,7 +118,10 @@ impl Wanted {
         };
         let nic = call.parameter("nic").map(|nic| nic.split_once(':').unwrap_or((nic, "")));
         let interface = nic.map(|(interface, _)| interface.to_owned());
-        let alias = nic.map(|(_, alias)| alias).filter(|alias| !alias.is_empty());
+        // An alias that is too long for a label is ignored.
+        let alias = nic
+            .filter(|(name, alias)| !alias.is_empty() && name.len() + 1 + alias.len() <= LABEL_MAX)
+            .map(|(_, alias)| alias);
         if let IpAddr::V6(v6) = ip
             && v6.is_unicast_link_local()
             && interface.is_none()
@@ -283,6 +286,12 @@ mod tests {
         assert!(wanted.full_label("a-long-name-0").is_err());
         let wanted = read(&[("ip", "10.0.0.1"), ("nic", "eth0:3")]).unwrap();
         assert_eq!(wanted.full_label("eth0").unwrap().as_deref(), Some("eth0:3"));
+        for (nic, label) in
+            [("enp0s31f6.100:web", None), ("enp0s31f6.100:w", Some("enp0s31f6.100:w"))]
+        {
+            let wanted = read(&[("ip", "10.0.0.1"), ("nic", nic)]).unwrap();
+            assert_eq!(wanted.full_label("enp0s31f6.100").unwrap().as_deref(), label);
+        }
     }
 
     #[test]

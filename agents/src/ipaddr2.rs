@@ -138,6 +138,7 @@ fn record(call: &Call, wanted: &Wanted, fact: &str) -> State {
 /// Returns the resource's address where it is assigned. The same address on another interface is not the resource's.
 ///
 /// Without `nic`, the routes give the interface. The interface of the start counts too, because its routes can vanish.
+/// With neither a route nor a record, as after a start by an earlier version, any interface but the loopback counts.
 fn served(call: &Call, wanted: &Wanted) -> Result<Vec<Assigned>, Failure> {
     let mut found = read_addresses()?;
     found.retain(|assigned| is_wanted(wanted, assigned));
@@ -150,11 +151,28 @@ fn served(call: &Call, wanted: &Wanted) -> Result<Vec<Assigned>, Failure> {
             let route = interface::route(wanted.ip, None);
             let route = tried(route, || "the routing table cannot be read".to_owned())?;
             let started_on = record(call, wanted, "interface").read();
+            if route.is_none() && started_on.is_empty() {
+                found.retain(|assigned| assigned.interface != LOOPBACK);
+                return Ok(found);
+            }
             route.map(|(name, _)| name).into_iter().chain([started_on]).collect()
         }
     };
     found.retain(|assigned| interfaces.contains(&assigned.interface));
     Ok(found)
+}
+
+/// Records the interface of a resource without `nic`. A full /run must not fail the action.
+fn record_interface(call: &Call, wanted: &Wanted, interface: &str) {
+    if wanted.interface.is_some() {
+        return;
+    }
+    let record = record(call, wanted, "interface");
+    if record.read() != interface
+        && let Err(failure) = record.write(interface)
+    {
+        note(&failure.reason);
+    }
 }
 
 fn is_wanted(wanted: &Wanted, assigned: &Assigned) -> bool {
@@ -189,6 +207,7 @@ fn wait_for_carrier(wanted: &Wanted, interface: &str) -> Result<(), Failure> {
 fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
     if let Some(assigned) = served(call, wanted)?.first() {
         wait_for_carrier(wanted, &assigned.interface)?;
+        record_interface(call, wanted, &assigned.interface);
         return Ok(OcfCode::Ok);
     }
     let place = wanted.place()?;
@@ -209,12 +228,7 @@ fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
     if wanted.lvs {
         take_from_loopback(wanted.ip, &record(call, wanted, "loopback"))?;
     }
-    // A full /run must not prevent a failover.
-    if wanted.interface.is_none()
-        && let Err(failure) = record(call, wanted, "interface").write(interface)
-    {
-        note(&failure.reason);
-    }
+    record_interface(call, wanted, interface);
     if let IpAddr::V4(ip) = wanted.ip
         && call.is_true("run_arping")
     {
@@ -310,7 +324,8 @@ fn stop(call: &Call) -> Result<OcfCode, Failure> {
         }
         Err(failure) => return Err(failure),
     };
-    for assigned in served(call, &wanted)? {
+    let served = served(call, &wanted)?;
+    for assigned in &served {
         let Some(number) = index(&assigned.interface) else { continue };
         tried(netlink::remove(number, assigned.ip, assigned.prefix), || {
             format!("{} cannot be removed from {}", assigned.ip, assigned.interface)
@@ -323,12 +338,12 @@ fn stop(call: &Call) -> Result<OcfCode, Failure> {
         note(&failure.reason);
     }
     if wanted.lvs {
-        return_to_loopback(wanted.ip, &record(call, &wanted, "loopback"))?;
+        return_to_loopback(wanted.ip, &record(call, &wanted, "loopback"), !served.is_empty())?;
     }
     Ok(OcfCode::Ok)
 }
 
-/// Removes `ip` from the loopback interface, and records its prefix and label for the stop.
+/// Removes `ip` from the loopback interface, and records its prefix and label, or `none`, for the stop.
 fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
     let Some(number) = index(LOOPBACK) else { return Ok(()) };
     for assigned in read_addresses()?.iter().filter(|a| a.ip == ip && a.interface == LOOPBACK) {
@@ -338,12 +353,25 @@ fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
             format!("{ip} cannot be taken from the loopback interface")
         })?;
     }
+    // A full /run must not prevent a failover.
+    if !record.exists()
+        && let Err(failure) = record.write("none")
+    {
+        note(&failure.reason);
+    }
     Ok(())
 }
 
 /// Puts `ip` back on the loopback interface if the start took it from there.
-fn return_to_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
-    if let Some((prefix, label)) = record.read().split_once(' ')
+///
+/// Earlier versions write no record, and always put back a host address.
+fn return_to_loopback(ip: IpAddr, record: &State, was_served: bool) -> Result<(), Failure> {
+    let taken = if was_served && !record.exists() {
+        format!("{} {LOOPBACK}", if ip.is_ipv4() { 32 } else { 128 })
+    } else {
+        record.read()
+    };
+    if let Some((prefix, label)) = taken.split_once(' ')
         && let (Ok(prefix), Some(number)) = (prefix.parse(), index(LOOPBACK))
     {
         let label = ip.is_ipv4().then(|| label.to_owned());
@@ -371,6 +399,7 @@ fn monitor(call: &Call) -> Result<OcfCode, Failure> {
     if wanted.needs_carrier && !assigned.has_carrier {
         return no_carrier(&assigned.interface);
     }
+    record_interface(call, &wanted, &assigned.interface);
     let count = call.number("arp_count_refresh", 0)?;
     if count > 0 && !call.is_probe() {
         let interval_ms = call.number("arp_interval", 200)?;

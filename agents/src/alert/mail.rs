@@ -3,8 +3,8 @@
 use std::time::{Duration, SystemTime};
 
 use lettre::address::{Address, Envelope};
-use lettre::message::header::ContentType;
-use lettre::message::{Mailbox, Message};
+use lettre::message::header::{ContentType, To};
+use lettre::message::{Mailbox, Mailboxes, Message};
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::client::{Tls, TlsParameters};
 use lettre::transport::smtp::extension::ClientId;
@@ -143,11 +143,18 @@ fn message(alert: &Alert, local: &LocalHost) -> Result<Message, String> {
     text.push_str(&format!("\nTold by {host}. 'pcs status history' there tells more.\n"));
     let time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
     let id = format!("<{time}.{}@{}>", std::process::id(), local.full_name);
-    let mut builder = Message::builder().from(local.mailbox(from)?).message_id(Some(id));
-    for recipient in recipients {
-        builder = builder.to(local.mailbox(recipient)?);
-    }
-    let message = builder
+    let from = local.mailbox(from)?;
+    let to: Mailboxes =
+        recipients.into_iter().map(|to| local.mailbox(to)).collect::<Result<_, _>>()?;
+    // lettre would parse the To header again, and lose recipients at an address like j@[10.0.0.1].
+    let addresses = to.iter().map(|mailbox| mailbox.email.clone()).collect();
+    let envelope =
+        Envelope::new(Some(from.email.clone()), addresses).map_err(|error| error.to_string())?;
+    let message = Message::builder()
+        .from(from)
+        .message_id(Some(id))
+        .header(To::from(to))
+        .envelope(envelope)
         .subject(format!("Cluster: {}", alert.sentence()))
         .header(ContentType::TEXT_PLAIN)
         .body(text);
@@ -235,6 +242,16 @@ mod tests {
         let root = format!("RCPT TO:<root@{}>\nDATA", LocalHost::read().full_name);
         assert!(dialogue.contains(&root), "{dialogue}");
         assert!(dialogue.contains("RCPT TO:<j@example.org>\nDATA"), "{dialogue}");
+    }
+
+    #[test]
+    fn an_address_literal_hides_no_recipient() {
+        let list = "a@x.org, j@[10.0.0.1], b@x.org";
+        let alert = failed_monitor(&[("CRM_alert_recipient", list)]);
+        let message = message(&alert, &LocalHost::new("ser1".to_owned(), "")).unwrap();
+        let to: Vec<String> = message.envelope().to().iter().map(Address::to_string).collect();
+        assert_eq!(to.join(", "), list);
+        assert_eq!(message.headers().get_raw("To"), Some(list));
     }
 
     #[test]

@@ -12,6 +12,7 @@ pub(crate) fn all() -> Vec<Story> {
         root: an_address_fails_on_a_link_without_carrier_unless_that_is_accepted,
         root: the_same_address_on_another_interface_is_left_alone,
         root: a_stop_puts_back_on_the_loopback_only_what_the_start_took,
+        root: an_address_without_a_record_is_stopped_on_a_link_that_is_down,
     ]
 }
 
@@ -97,4 +98,27 @@ fn a_stop_puts_back_on_the_loopback_only_what_the_start_took() {
     assert_eq!(["start", "stop"].map(&mut labels_after), ["lan0:web", "lo:0"]);
     ip("address del 10.9.9.100/32 dev lo");
     assert_eq!(["start", "stop"].map(&mut labels_after), ["lan0:web", ""]);
+    // as an earlier version starts it: without a record
+    ip("address add 10.9.9.100/24 dev lan0");
+    assert_eq!(["stop", "stop"].map(&mut labels_after), ["lo", "lo"]);
+}
+
+fn an_address_without_a_record_is_stopped_on_a_link_that_is_down() {
+    let name = "an_address_without_a_record_is_stopped_on_a_link_that_is_down";
+    let Some(node) = node_in_own_network(name) else { return };
+    let daemon = &mut node.daemon();
+    let (unseen, monitored) = ([("ip", "10.9.9.100")], [("ip", "10.9.9.101")]);
+    ip("address add 10.9.9.100/24 dev lan0");
+    ip("address add 10.9.9.100/32 dev lo");
+    ip("address add 10.9.9.101/24 dev lan0");
+    ip("address add 10.9.9.101/32 dev lan1");
+    assert_eq!(run(daemon, "monitor", &monitored).rc, 0);
+    ip("link set lan0 down");
+    assert_eq!(["monitor", "stop"].map(|action| run(daemon, action, &unseen).rc), [1, 0]);
+    assert_eq!(run(daemon, "stop", &monitored).rc, 0);
+    let left = addresses();
+    for address in ["10.9.9.100", "10.9.9.101"] {
+        assert!(!left.contains(&format!("{address}/24")), "{left}");
+        assert!(left.contains(&format!("{address}/32")), "{left}");
+    }
 }
