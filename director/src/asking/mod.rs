@@ -9,10 +9,10 @@ mod simple;
 mod tls;
 mod udp;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::net::SocketAddr;
-use std::sync::Arc;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use regex::bytes::Regex;
@@ -54,6 +54,11 @@ impl Asker {
     /// Takes other settings, and keeps what the checks have learned about hosts.
     pub(crate) fn change(&mut self, settings: &Settings) {
         *self = Self { udp: self.udp.clone(), ..Self::new(settings) };
+    }
+
+    /// Locks the set of hosts that have answered the echo request of a UDP check.
+    pub(crate) fn echoing(&self) -> MutexGuard<'_, BTreeSet<IpAddr>> {
+        self.udp.echoing()
     }
 
     fn pattern(&self, text: Option<&String>) -> Option<&Regex> {

@@ -59,7 +59,7 @@ impl UdpCheck {
         Ok(())
     }
 
-    fn echoing(&self) -> MutexGuard<'_, BTreeSet<IpAddr>> {
+    pub(super) fn echoing(&self) -> MutexGuard<'_, BTreeSet<IpAddr>> {
         self.echoing.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -213,7 +213,10 @@ mod tests {
         let pairs = pairs.map(|(name, value)| ((*name).into(), (*value).into())).collect();
         let settings = Settings::parse(&pairs).unwrap();
         let servers = weights.iter().map(|(last, weight)| (place(*last), *weight)).collect();
-        settings.services(&[(settings.virtuals[0], Pool { servers, has_quorum: true })].into())
+        settings.services(
+            &[(settings.virtuals[0], Pool { servers, has_quorum: true, has_unknown: false })]
+                .into(),
+        )
     }
 
     fn place(last: u8) -> Place {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
 use super::settings::is_for;
-use super::{Health, Monitor, Settings, VirtualAddress};
+use super::{Health, Monitor, Scheduler, Settings, VirtualAddress};
 
 /// Where a connection can go. Without a port it keeps its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,6 +22,8 @@ pub struct Pool {
     pub servers: BTreeMap<Place, u32>,
     /// Whether the weights of the servers that are well reach the quorum.
     pub has_quorum: bool,
+    /// Whether a server still waits for the result of its first check.
+    pub has_unknown: bool,
 }
 
 /// All virtual servers of a director.
@@ -38,6 +40,7 @@ impl Settings {
         let mut live: u64 = 0;
         let mut presumed = Vec::new();
         let mut has_confirmed = false;
+        let mut has_unknown = false;
         for server in self.servers.iter().filter(|server| is_for(address, server)) {
             let probe = self.probe(address, server);
             let health = monitor.health(&probe);
@@ -48,6 +51,7 @@ impl Settings {
             };
             live += u64::from(weight);
             has_confirmed |= health == Health::Up && weight > 0;
+            has_unknown |= health == Health::Unknown;
             if is_up || self.inhibit {
                 let port = match address {
                     VirtualAddress::Socket(address) => server.port.or(Some(address.port())),
@@ -59,7 +63,7 @@ impl Settings {
             }
         }
         // A server may have been lost together with the previous director, so new clients go to one that has answered.
-        if has_confirmed {
+        if has_confirmed && !self.binds_clients() {
             servers.extend(presumed.into_iter().map(|place| (place, 0)));
         }
         let has_quorum = live >= u64::from(self.quorum.max(1));
@@ -69,7 +73,16 @@ impl Settings {
             }
             servers.insert(place(sorry), 1);
         }
-        Pool { servers, has_quorum }
+        Pool { servers, has_quorum, has_unknown }
+    }
+
+    /// Tells whether a client stays with one server, so that a short change of the weights has a lasting effect.
+    fn binds_clients(&self) -> bool {
+        self.persistence_s.is_some()
+            || matches!(
+                self.scheduler,
+                Scheduler::SourceHash | Scheduler::DestinationHash | Scheduler::Maglev
+            )
     }
 }
 
@@ -136,6 +149,14 @@ mod tests {
         assert_eq!(settings.table(&monitor)[address].servers, [(at(1), 1), (at(2), 1)].into());
         monitor.handle(Monotonic(1), Event::Checked(probes[0].clone(), Ok(None)), &mut Vec::new());
         assert_eq!(settings.table(&monitor)[address].servers, [(at(1), 1), (at(2), 0)].into());
+        let hashes = [Scheduler::SourceHash, Scheduler::DestinationHash, Scheduler::Maglev];
+        let hashed = hashes.map(|scheduler| Settings { scheduler, ..settings.clone() });
+        let persistent = Settings { persistence_s: Some(60), ..settings.clone() };
+        for binding in hashed.iter().chain([&persistent]) {
+            assert_eq!(binding.table(&monitor)[address].servers, [(at(1), 1), (at(2), 1)].into());
+        }
+        assert!(!settings.table(&monitor)[address].has_unknown);
+        assert!(settings.table(&Monitor::new(settings.timing))[address].has_unknown);
     }
 
     #[test]

@@ -84,7 +84,8 @@ mod tests {
         let settings = Settings::parse(&pairs).unwrap();
         let place = |ip: &&str| (Place { ip: ip.parse().unwrap(), port: Some(80) }, 1);
         let servers = servers.iter().map(place).collect();
-        let table = [(settings.virtuals[0], Pool { servers, has_quorum: true })].into();
+        let table =
+            [(settings.virtuals[0], Pool { servers, has_quorum: true, has_unknown: false })].into();
         let own =
             |ip: &str| Assigned { interface: "eth0".into(), ip: ip.parse().unwrap(), prefix: 24 };
         let networks = Networks(vec![own("10.0.0.7")]);

@@ -171,6 +171,8 @@ impl Rules {
         }
         let turns = turns(&servers);
         let choice = match turns.as_slice() {
+            // A packet that passes gets a conntrack entry without translation, which a UDP flow would keep.
+            [] if pool.has_unknown => "drop".to_owned(),
             [] => return virtual_chain,
             [only] => format!("goto s_{}", server(only)),
             several => {
@@ -262,7 +264,8 @@ mod tests {
         let settings = Settings::parse(&pairs).unwrap();
         let place = |last: u8| Place { ip: [10, 0, 0, last].into(), port: Some(80) };
         let servers = weights.iter().map(|(last, weight)| (place(*last), *weight)).collect();
-        let table = [(settings.virtuals[0], Pool { servers, has_quorum: true })].into();
+        let table =
+            [(settings.virtuals[0], Pool { servers, has_quorum: true, has_unknown: false })].into();
         Rules::new(&settings, &table, FAMILIES[0]).unwrap()
     }
 
@@ -277,6 +280,15 @@ mod tests {
              add rule ip t v_tcp_10.0.0.100_80 numgen inc mod 3 vmap { 0 : goto s_tcp_10.0.0.100_80_to_10.0.0.2_80, \
              1 : goto s_tcp_10.0.0.100_80_to_10.0.0.1_80, 2 : goto s_tcp_10.0.0.100_80_to_10.0.0.2_80 }\n"
         );
+    }
+
+    #[test]
+    fn packets_are_dropped_while_the_first_checks_are_under_way() {
+        let pairs = [("virtual", "10.0.0.100:53"), ("server", "10.0.0.1"), ("protocol", "udp")];
+        let settings = Settings::parse(&pairs.map(|(n, v)| (n.into(), v.into())).into()).unwrap();
+        let table = settings.table(&crate::core::Monitor::new(settings.timing));
+        let rules = Rules::new(&settings, &table, FAMILIES[0]).unwrap();
+        assert_eq!(rules.chains["v_udp_10.0.0.100_53"].1, ["drop"]);
     }
 
     #[test]

@@ -3,6 +3,8 @@
 //! A director keeps them in one private node attribute. The other members remember the attributes of a lost node
 //! until it returns, so its successor can still read them.
 
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -31,6 +33,17 @@ struct Record {
     servers: String,
     /// One state for each server, in the order of the settings.
     states: Vec<State>,
+    /// For each server, whether its host has answered the echo request of a UDP check.
+    echoing: Vec<bool>,
+}
+
+/// What the previous director has left.
+#[derive(Debug)]
+pub(super) struct Inherited {
+    /// One state for each server, in the order of the settings.
+    pub(super) states: Vec<State>,
+    /// The hosts that have answered the echo request of a UDP check.
+    pub(super) echoing: BTreeSet<IpAddr>,
 }
 
 const LETTERS: [(char, State); 3] = [('u', State::Up), ('d', State::Down), ('n', State::Unknown)];
@@ -40,7 +53,12 @@ impl Record {
         let letter =
             |state: &State| LETTERS.iter().find(|(_, s)| s == state).map(|(letter, _)| *letter);
         let states: String = self.states.iter().filter_map(letter).collect();
-        format!("{} {} {} {states}", self.generation, self.stopped, self.servers)
+        let mut text = format!("{} {} {} {states}", self.generation, self.stopped, self.servers);
+        if self.echoing.contains(&true) {
+            text.push(' ');
+            text.extend(self.echoing.iter().map(|echoes| if *echoes { 'e' } else { '-' }));
+        }
+        text
     }
 
     fn parse(text: &str) -> Option<Self> {
@@ -51,6 +69,7 @@ impl Record {
             stopped: words.next()?.parse().ok()?,
             servers: words.next()?.to_owned(),
             states: words.next()?.chars().map(state).collect::<Option<_>>()?,
+            echoing: words.next().unwrap_or_default().chars().map(|c| c == 'e').collect(),
         })
     }
 
@@ -65,6 +84,15 @@ impl Record {
     fn states_of(self, servers: &str, now: i64) -> Vec<State> {
         let is_recent = self.stopped == 0 || now.saturating_sub(self.stopped) < STOPPED_MAX_S;
         if is_recent && self.servers == servers { self.states } else { Vec::new() }
+    }
+
+    /// Returns what a director with these settings can use.
+    fn inherited(mut self, settings: &Settings, now: i64) -> Inherited {
+        let echoing = std::mem::take(&mut self.echoing);
+        let states = self.states_of(&digest(settings), now);
+        let servers = settings.servers.iter().zip(echoing).take(states.len());
+        let echoing = servers.filter_map(|(server, echoes)| echoes.then_some(server.ip)).collect();
+        Inherited { states, echoing }
     }
 }
 
@@ -105,17 +133,24 @@ pub(super) struct Handover {
 }
 
 impl Handover {
-    /// Also returns the states that the previous director has left, in the order of the settings.
-    pub(super) async fn begin(id: &str, settings: &Settings) -> (Self, Vec<State>) {
+    /// Also returns what the previous director has left.
+    pub(super) async fn begin(id: &str, settings: &Settings) -> (Self, Inherited) {
         let previous = read(id).await;
         let generation = previous.generation.saturating_add(1);
         let (record, changes) = watch::channel(Record { generation, ..Record::default() });
         let task = tokio::spawn(write(id.to_owned(), changes));
-        (Self { record, task }, previous.states_of(&digest(settings), now()))
+        (Self { record, task }, previous.inherited(settings, now()))
     }
 
-    pub(super) fn publish(&self, settings: &Settings, states: Vec<State>) {
-        let next = Record { servers: digest(settings), states, ..self.record.borrow().clone() };
+    pub(super) fn publish(
+        &self,
+        settings: &Settings,
+        states: Vec<State>,
+        echoing: &BTreeSet<IpAddr>,
+    ) {
+        let echoing = settings.servers.iter().map(|server| echoing.contains(&server.ip)).collect();
+        let next =
+            Record { servers: digest(settings), states, echoing, ..self.record.borrow().clone() };
         self.record.send_if_modified(|record| std::mem::replace(record, next) != *record);
     }
 
@@ -144,6 +179,18 @@ async fn write(id: String, mut changes: watch::Receiver<Record>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_hosts_that_answer_pings_are_handed_over_with_the_states() {
+        let pairs = [("virtual", "10.0.0.100:53"), ("server", "10.0.0.1 10.0.0.2")];
+        let settings = Settings::parse(&pairs.map(|(n, v)| (n.into(), v.into())).into()).unwrap();
+        let text = format!("3 0 {} ud -e", digest(&settings));
+        let record = Record::parse(&text).unwrap();
+        assert_eq!(record.text(), text);
+        assert_eq!(record.inherited(&settings, 0).echoing, [IpAddr::from([10, 0, 0, 2])].into());
+        let of_others = Record::parse("3 0 ab ud -e").unwrap();
+        assert!(of_others.inherited(&settings, 0).echoing.is_empty());
+    }
 
     #[test]
     fn only_the_newest_record_counts_and_only_for_the_same_servers() {

@@ -15,7 +15,7 @@ use tokio::time::MissedTickBehavior;
 
 use super::attributes::Attributes;
 use super::control::{Answer, Question, socket};
-use super::handover::Handover;
+use super::handover::{Handover, Inherited};
 use super::{FIREWALL_REMEDY, Server, State, firewall_attribute};
 use crate::asking::{self, Asker};
 use crate::core::{
@@ -144,6 +144,8 @@ struct Director {
     connections: BTreeMap<Place, u64>,
     attributes: Attributes,
     handover: Handover,
+    /// The number of hosts that were known to answer echo requests at the last tick.
+    echoing_count: usize,
     /// The chain that drops the clients' connections.
     firewall: Option<String>,
     /// Whether something has changed since the kernel was told.
@@ -172,6 +174,7 @@ impl Director {
             connections: BTreeMap::new(),
             attributes: Attributes::new(),
             handover,
+            echoing_count: 0,
             firewall: None,
             is_changed: true,
         };
@@ -226,8 +229,9 @@ impl Director {
         }
     }
 
-    /// Takes over the states that the previous director has left, one for each server of the settings.
-    fn inherit(&mut self, states: &[State]) {
+    /// Takes over what the previous director has left.
+    fn inherit(&mut self, Inherited { states, echoing }: &Inherited) {
+        self.asker.echoing().extend(echoing);
         let mut down = Vec::new();
         for (server, state) in self.settings.servers.iter().zip(states) {
             for probe in self.probes(server).collect::<BTreeSet<Probe>>() {
@@ -258,7 +262,7 @@ impl Director {
                 (false, false) => State::Up,
             }
         });
-        self.handover.publish(&self.settings, states.collect());
+        self.handover.publish(&self.settings, states.collect(), &self.asker.echoing());
     }
 
     /// Reports a firewall that drops the clients' connections, in the log and as a node attribute.
@@ -280,6 +284,11 @@ impl Director {
 
     fn tick(&mut self) {
         self.handle(Event::Tick);
+        // A host can begin to answer echo requests without a change of its state.
+        let count = self.asker.echoing().len();
+        if std::mem::replace(&mut self.echoing_count, count) != count {
+            self.publish();
+        }
     }
 
     /// Returns how long nothing needs to be done.
@@ -405,7 +414,7 @@ impl Director {
         let open: u64 = self.connections.values().sum();
         // about as many as may come until they are counted again
         let coming = 64 + open / 4;
-        Pool { servers: least(&weights, &self.connections, coming), has_quorum: pool.has_quorum }
+        Pool { servers: least(&weights, &self.connections, coming), ..*pool }
     }
 
     /// Makes the kernel do what the state of the servers asks for.
