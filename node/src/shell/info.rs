@@ -152,11 +152,7 @@ fn in_words(
                     "the newest configuration is missing, only {names} can have it; {advice}"
                 );
             }
-            let remedy = match voters {
-                2 if alone => format!("; if {names} is certainly off, run 'pcs quorum unblock'"),
-                _ => String::new(),
-            };
-            format!("{count} of {voters} voters missing ({names}); {advice}{remedy}")
+            format!("{count} of {voters} voters missing ({names}); {advice}")
         }
         Obstacle::NoLeader => "a DC is being elected".to_owned(),
         Obstacle::Stopped { reason } => reason.clone(),
