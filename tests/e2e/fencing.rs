@@ -494,7 +494,7 @@ fn survivor_restarts(world: &mut World) -> Told {
     world.power.break_down(false)?;
     // The new daemon has not met the other node's log, so it leaves the take-over to an operator.
     world.until_says(0, "pcs status", &["pcs quorum unblock"])?;
-    world.does(0, "pcs quorum unblock --force")?;
+    world.wait("the take-over", || Ok(world.run(0, "pcs quorum unblock --force")?.code == 0))?;
     world.started_on(0, "moves", 0)?;
     let story = world.journal.of("stays")?;
     want(world.journal.count("stays", "stop begin")? == 0, || {

@@ -7,6 +7,9 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_heartbeat_pair_with_ldirectord_moves_in", || World::tell(4, 1, heartbeat)),
     ("a_heartbeat_pair_with_its_own_script_moves_in", || World::tell(2, 2, own_script)),
     ("a_keepalived_pair_with_virtual_servers_moves_in", || World::tell(4, 2, virtual_servers)),
+    ("after_a_split_notify_backup_waits_until_the_address_is_gone", || {
+        World::tell(2, 1, split_with_scripts)
+    }),
     ("a_keepalived_pair_with_haproxy_moves_in", || World::tell(2, 1, proxy)),
 ];
 
@@ -139,4 +142,36 @@ fn proxy(world: &mut World) -> Told {
     answered_by(world, &["ser1"])?;
     world.crash(0)?;
     answered_by(world, &["ser2"])
+}
+
+/// Both nodes are masters while they are apart. The one that loses must not hear of it before its address is gone.
+fn split_with_scripts(world: &mut World) -> Told {
+    let file = |priority: u32| {
+        format!(
+            "vrrp_instance VI_1 {{\n interface eth0\n virtual_router_id 61\n dont_track_primary\n priority {priority}\n advert_int 0.4\n\
+             virtual_ipaddress {{\n 172.25.0.100/24\n }}\n notify \"/bin/sh /run/record\"\n}}\n"
+        )
+    };
+    for host in 0..2 {
+        let record = "echo $3 $(ip -o address | grep -c 172.25.0.100/) >> /run/calls\n";
+        world.host(host).write_file("/run/record", record)?;
+    }
+    write(world, "/run/one.conf", &file(130))?;
+    write(world, "/run/two.conf", &file(100))?;
+    import(world, "ser1=/run/one.conf ser2=/run/two.conf", "ip-172.25.0.100")?;
+    world.until_says(0, "cat /run/calls", &["MASTER 1"])?;
+    world.host(0).cut(0)?;
+    world.until_says(1, "cat /run/calls", &["MASTER 1"])?;
+    world.host(0).mend(0)?;
+    let calls = |host| Told::Ok(world.run(host, "cat /run/calls")?.stdout);
+    world.wait("one master and one backup", || {
+        let last = [calls(0)?, calls(1)?].map(|all| all.lines().last().unwrap_or("").to_owned());
+        Ok(last[0] == "MASTER 1" && last[1].starts_with("BACKUP"))
+    })?;
+    let all = calls(0)? + &calls(1)?;
+    crate::world::want(!all.contains("BACKUP 1"), || format!("a backup had the address:\n{all}"))?;
+    // The status tells a node that starts alone how to take over.
+    world.does(0, "pcs cluster stop --all")?;
+    world.does(1, "pcs cluster start")?;
+    world.until_says(1, "pcs status", &["type 'pcs quorum unblock'"])
 }

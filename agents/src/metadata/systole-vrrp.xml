@@ -4,7 +4,7 @@
   <longdesc lang="en">
 Gives a group of addresses the priorities, the preemption and the notify scripts of an instance of keepalived. It
 sends no VRRP packets. Make it a promotable clone that is promoted where the group runs; "pcs import" does so.
-All parameters but attribute, sync_group and state can differ between nodes: @NODE="VALUE" @NODE="VALUE".
+All parameters but attribute, address, sync_group and state can differ between nodes: @NODE="VALUE" @NODE="VALUE".
   </longdesc>
   <shortdesc lang="en">keepalived's priorities and notify scripts</shortdesc>
   <parameters>
@@ -87,6 +87,13 @@ Program and arguments that are run with each change of state. Four arguments are
 name, the state (MASTER, BACKUP, FAULT or STOP) and the priority.
       </longdesc>
       <shortdesc lang="en">Script for each state</shortdesc>
+      <content type="string" default=""/>
+    </parameter>
+    <parameter name="address" reloadable="1">
+      <longdesc lang="en">
+An address of the group. A former master calls no script for BACKUP or FAULT while it still has this address.
+      </longdesc>
+      <shortdesc lang="en">Address of the master</shortdesc>
       <content type="string" default=""/>
     </parameter>
     <parameter name="name" reloadable="1">

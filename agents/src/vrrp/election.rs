@@ -97,6 +97,11 @@ pub(super) struct Memory {
 }
 
 impl Memory {
+    /// Tells whether this node was demoted, and its scripts have not been told yet.
+    pub(super) fn is_leaving_master(self) -> bool {
+        !self.is_promoted && self.announced == Some(VrrpState::Master)
+    }
+
     pub(super) fn demote(&mut self) {
         (self.is_promoted, self.is_waiting) = (false, true);
     }

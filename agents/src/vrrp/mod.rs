@@ -6,6 +6,7 @@
 mod election;
 mod notify;
 
+use std::net::IpAddr;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
@@ -66,7 +67,9 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
 /// Reads the tracked results, publishes the score and announces changes of state.
 fn advance(call: &Call, state: &State, mut memory: Memory) -> Result<(), Failure> {
     let standing = standing(call)?;
-    let transitions = memory.transitions(standing);
+    // After a split, the cluster can demote one of two masters before it has decided on the addresses.
+    let is_still_master = memory.is_leaving_master() && has_address(call)?;
+    let transitions = if is_still_master { Vec::new() } else { memory.transitions(standing) };
     let announce = || {
         for next in &transitions {
             notify::announce(call, *next, standing.priority);
@@ -99,6 +102,15 @@ fn publish(call: &Call, memory: &mut Memory, standing: Standing) -> Result<(), F
     let now = tried(clock_gettime(ClockId::CLOCK_MONOTONIC), || "the clock cannot be read".into())?;
     let score = memory.score(standing, preemption, master, milliseconds(now.into()));
     call.refresh_attribute(attribute, &score.map_or("-INFINITY".to_owned(), |s| s.to_string()))
+}
+
+/// Tells whether the address of the parameter `address` is on this node. A real server may also have it on `lo`.
+fn has_address(call: &Call) -> Result<bool, Failure> {
+    let Some(wanted) = call.parameter("address").and_then(|ip| ip.parse::<IpAddr>().ok()) else {
+        return Ok(false);
+    };
+    let all = tried(crate::interface::addresses(), || "addresses cannot be listed".to_owned())?;
+    Ok(all.iter().any(|found| found.ip == wanted && found.interface != "lo"))
 }
 
 fn store(state: &State, memory: Memory) -> Result<(), Failure> {

@@ -187,7 +187,7 @@ fn primitive(
     let mut section = "";
     let mut given = BTreeSet::new();
     let mut own_operations: Vec<(String, Pairs)> = Vec::new();
-    let mut words = object.words.iter().skip(2);
+    let mut words = object.words.iter().skip(2).peekable();
     while let Some(word) = words.next() {
         let named = |(name, value)| match name {
             "$id" | "$id-ref" => (name, value),
@@ -208,7 +208,9 @@ fn primitive(
                     read.id
                 );
                 plan.say(Kind::Unread, &object.place, text);
-                break;
+                // The rule and its values end where the next set or operation begins.
+                let sections = ["params", "meta", "utilization", "operations", "op"];
+                while words.next_if(|word| !sections.contains(&word.as_str())).is_some() {}
             }
             (_, Some(("$id-ref", name))) => {
                 let text = format!("'{}' uses the values of set '{name}': write them out", read.id);

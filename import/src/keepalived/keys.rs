@@ -55,6 +55,7 @@ const BLOCKS: &[(&str, &[&str])] = &[
             "vrrp_no_swap",
             "checker_no_swap",
             "dynamic_interfaces",
+            "vrrp_startup_delay",
             "vrrp_notify_fifo",
             "notify_fifo",
             "startup_script",

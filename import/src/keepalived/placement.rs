@@ -369,6 +369,8 @@ fn parameters(
     if scripts().any(|(key, _)| key == "notify") {
         add("name", &|_, own| own.name.to_owned());
     }
+    let address = sides[0].instance.addresses.first().filter(|_| scripts().next().is_some());
+    add("address", &|_, _| address.map(|line| line.ip.to_string()).unwrap_or_default());
     let users: BTreeSet<&String> = scripts().map(|(_, script)| &script.user).collect();
     for key in NOTIFY_KEYS {
         add(key, &|_, own| {

@@ -152,7 +152,14 @@ fn in_words(
                     "the newest configuration is missing, only {names} can have it; {advice}"
                 );
             }
-            format!("{count} of {voters} voters missing ({names}); {advice}")
+            let waits_alone = membership.members().count() == 1 && !membership.quorum.quorate;
+            let remedy = match voters {
+                2 if waits_alone => {
+                    format!("; if {names} is certainly off, type 'pcs quorum unblock'")
+                }
+                _ => String::new(),
+            };
+            format!("{count} of {voters} voters missing ({names}); {advice}{remedy}")
         }
         Obstacle::NoLeader => "a DC is being elected".to_owned(),
         Obstacle::Stopped { reason } => reason.clone(),
