@@ -1,5 +1,6 @@
 //! The log's core: state, events, and what is asked of it. Its chapters are `pump` (what raft has
-//! ready), `peers` (sessions and lineages), `election` (who leads) and `voters` (who takes part).
+//! ready), `peers` (sessions and lineages), `election` (who leads), `voters` (who takes part) and
+//! `snapshots` (compaction of the log).
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -14,17 +15,13 @@ use super::event::{Config, Effect, Event, Leadership, Licence, Rejection, Reques
 use super::lineage;
 use super::memory::MemoryLog;
 use super::peers::Replica;
-use super::record::{Ancestor, Base, Context, OwnState, Record, Snapshot, Voters};
+use super::record::{Ancestor, Base, Context, OwnState, Voters};
 use super::recovery::Attempt;
 
 /// Raft's time unit.
 pub const TICK_MS: u64 = 20;
 /// The largest entry: a whole document may be one.
 pub const ENTRY_BYTES_MAX: usize = 64 << 20;
-/// Entries after which the state machine is asked for its state, so that a log stays short.
-pub(super) const SNAPSHOT_ENTRIES: u64 = 1_000;
-/// And their size.
-pub(super) const SNAPSHOT_BYTES: usize = 4 << 20;
 
 /// Steps of raft's clock that are made up for after a pause; the rest of the pause never was, so
 /// that a process that was held up accuses nobody before it has read its messages.
@@ -40,8 +37,6 @@ const INFLIGHT_MESSAGES_MAX: usize = 64;
 const UNCOMMITTED_BYTES_MAX: u64 = 48 << 20;
 /// Bytes of committed entries told at once.
 const COMMITTED_BYTES_MAX: u64 = 16 << 20;
-/// Milliseconds in which a snapshot's delivery must have been reported.
-const SNAPSHOT_REPORT_MS: u64 = 10_000;
 /// Rounds of duties in one event: each one that changes something calls for another look. Far
 /// fewer are needed; more would be a circle.
 const ROUNDS_MAX: usize = 16;
@@ -156,7 +151,7 @@ pub struct Consensus {
     pub(super) in_flight: VecDeque<InFlight>,
     /// Until when the disk may be busy with a large document: it is not judged meanwhile.
     pub(super) disk_busy_until: Monotonic,
-    /// When a heartbeat response was last sent ahead of the disk.
+    /// The time of the last heartbeat response that was sent ahead of the disk.
     pub(super) responded_while_busy: Monotonic,
     /// A word to campaign at once, which waits for the disk: raft must not come to lead with entries
     /// that are not on it, as a sole voter would.
@@ -503,61 +498,6 @@ impl Consensus {
         }
     }
 
-    fn take_snapshot(&mut self, index: u64, data: Vec<u8>, out: &mut Vec<Effect>) {
-        let mark = self.mark.take().filter(|mark| mark.told == index);
-        let Some(mark) = mark.or_else(|| (self.told == index).then(|| self.mark_now())) else {
-            return;
-        };
-        self.note_large_write(data.len());
-        let (store, blank) = (self.store, self.blank);
-        let Some(raw) = &mut self.raw else { return };
-        let log = raw.mut_store();
-        if mark.applied <= log.snapshot_index() {
-            return;
-        }
-        let Ok(term) = raft::Storage::term(log, mark.applied) else { return };
-        log.compact(Snapshot {
-            index: mark.applied,
-            term,
-            voters: Some(mark.voters),
-            own: Some(mark.own),
-            data,
-        });
-        let base = log.base(store, blank);
-        let seq = self.persist(vec![Record::base(base)], true, out);
-        // Nothing in raft waits for it, but batches are counted in order.
-        tracing::debug!(index, seq, "the log was cut to a snapshot");
-        let lagging: Vec<u64> = self.lagging_peers();
-        if let Some(raw) = self.leading() {
-            for peer in lagging {
-                raw.raft.send_append(peer);
-            }
-        }
-    }
-
-    pub(super) fn mark_now(&self) -> Mark {
-        Mark {
-            told: self.told,
-            applied: self.applied,
-            own: self.own.clone(),
-            voters: self.voters_now(),
-        }
-    }
-
-    fn ask_for_snapshot(&mut self, out: &mut Vec<Effect>) {
-        if self.mark.is_some() {
-            return;
-        }
-        let Some(raw) = &self.raw else { return };
-        let (entries, bytes) = raw.store().since_snapshot();
-        let wanted = raw.store().take_wanted();
-        let due = entries > SNAPSHOT_ENTRIES || bytes > SNAPSHOT_BYTES;
-        if (due || wanted) && self.applied > raw.store().snapshot_index() {
-            self.mark = Some(self.mark_now());
-            out.push(Effect::NeedSnapshot { index: self.told });
-        }
-    }
-
     /// Ends this node's part in the log: it votes for nobody and acknowledges nothing.
     pub(super) fn stop(&mut self, reason: String, out: &mut Vec<Effect>) {
         self.void_recovery(&reason, out);
@@ -703,29 +643,6 @@ impl Consensus {
 
     pub(super) fn is_here(&self, node: NodeId) -> bool {
         node == self.config.node || self.view.members.contains_key(&node)
-    }
-
-    fn watch_snapshots(&mut self) {
-        let now = self.now;
-        let overdue: Vec<NodeId> = self
-            .snapshots_sent
-            .iter()
-            .filter(|(_, since)| now.since(**since) > SNAPSHOT_REPORT_MS)
-            .map(|(node, _)| *node)
-            .collect();
-        for node in overdue {
-            // Unreported, raft would wait for ever.
-            self.report_snapshot(node, false);
-        }
-    }
-
-    pub(super) fn report_snapshot(&mut self, to: NodeId, delivered: bool) {
-        self.snapshots_sent.remove(&to);
-        let status =
-            if delivered { raft::SnapshotStatus::Finish } else { raft::SnapshotStatus::Failure };
-        if let Some(raw) = &mut self.raw {
-            raw.report_snapshot(u64::from(to.0), status);
-        }
     }
 
     /// (Re)starts raft on a log.

@@ -25,6 +25,7 @@ mod pump;
 pub mod record;
 mod recovery;
 mod screening;
+mod snapshots;
 mod voters;
 
 #[cfg(test)]

@@ -1,0 +1,94 @@
+//! Compacts the log into snapshots, and tracks their delivery to followers.
+
+use model::NodeId;
+
+use super::consensus::{Consensus, Mark};
+use super::event::Effect;
+use super::record::{Record, Snapshot};
+
+/// Entries after which the state machine is asked for its state, so that a log stays short.
+const SNAPSHOT_ENTRIES: u64 = 1_000;
+/// Bytes of entries after which the state machine is asked for its state.
+const SNAPSHOT_BYTES: usize = 4 << 20;
+/// Milliseconds in which a snapshot's delivery must have been reported.
+const SNAPSHOT_REPORT_MS: u64 = 10_000;
+
+impl Consensus {
+    pub(super) fn take_snapshot(&mut self, index: u64, data: Vec<u8>, out: &mut Vec<Effect>) {
+        let mark = self.mark.take().filter(|mark| mark.told == index);
+        let Some(mark) = mark.or_else(|| (self.told == index).then(|| self.mark_now())) else {
+            return;
+        };
+        self.note_large_write(data.len());
+        let (store, blank) = (self.store, self.blank);
+        let Some(raw) = &mut self.raw else { return };
+        let log = raw.mut_store();
+        if mark.applied <= log.snapshot_index() {
+            return;
+        }
+        let Ok(term) = raft::Storage::term(log, mark.applied) else { return };
+        log.compact(Snapshot {
+            index: mark.applied,
+            term,
+            voters: Some(mark.voters),
+            own: Some(mark.own),
+            data,
+        });
+        let base = log.base(store, blank);
+        let seq = self.persist(vec![Record::base(base)], true, out);
+        // Nothing in raft waits for it, but batches are counted in order.
+        tracing::debug!(index, seq, "the log was cut to a snapshot");
+        let lagging: Vec<u64> = self.lagging_peers();
+        if let Some(raw) = self.leading() {
+            for peer in lagging {
+                raw.raft.send_append(peer);
+            }
+        }
+    }
+
+    pub(super) fn mark_now(&self) -> Mark {
+        Mark {
+            told: self.told,
+            applied: self.applied,
+            own: self.own.clone(),
+            voters: self.voters_now(),
+        }
+    }
+
+    pub(super) fn ask_for_snapshot(&mut self, out: &mut Vec<Effect>) {
+        if self.mark.is_some() {
+            return;
+        }
+        let Some(raw) = &self.raw else { return };
+        let (entries, bytes) = raw.store().since_snapshot();
+        let wanted = raw.store().take_wanted();
+        let due = entries > SNAPSHOT_ENTRIES || bytes > SNAPSHOT_BYTES;
+        if (due || wanted) && self.applied > raw.store().snapshot_index() {
+            self.mark = Some(self.mark_now());
+            out.push(Effect::NeedSnapshot { index: self.told });
+        }
+    }
+
+    pub(super) fn watch_snapshots(&mut self) {
+        let now = self.now;
+        let overdue: Vec<NodeId> = self
+            .snapshots_sent
+            .iter()
+            .filter(|(_, since)| now.since(**since) > SNAPSHOT_REPORT_MS)
+            .map(|(node, _)| *node)
+            .collect();
+        for node in overdue {
+            // Unreported, raft would wait for ever.
+            self.report_snapshot(node, false);
+        }
+    }
+
+    pub(super) fn report_snapshot(&mut self, to: NodeId, delivered: bool) {
+        self.snapshots_sent.remove(&to);
+        let status =
+            if delivered { raft::SnapshotStatus::Finish } else { raft::SnapshotStatus::Failure };
+        if let Some(raw) = &mut self.raw {
+            raw.report_snapshot(u64::from(to.0), status);
+        }
+    }
+}
