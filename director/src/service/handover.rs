@@ -37,7 +37,7 @@ struct Record {
     echoing: Vec<bool>,
 }
 
-/// What the previous director has left.
+/// The previous director's knowledge of the servers.
 #[derive(Debug)]
 pub(super) struct Inherited {
     /// One state for each server, in the order of the settings.
@@ -86,7 +86,7 @@ impl Record {
         if is_recent && self.servers == servers { self.states } else { Vec::new() }
     }
 
-    /// Returns what a director with these settings can use.
+    /// Returns the parts of the record that apply to these settings.
     fn inherited(mut self, settings: &Settings, now: i64) -> Inherited {
         let echoing = std::mem::take(&mut self.echoing);
         let states = self.states_of(&digest(settings), now);
@@ -133,7 +133,7 @@ pub(super) struct Handover {
 }
 
 impl Handover {
-    /// Also returns what the previous director has left.
+    /// Starts publishing, and returns the previous director's states.
     pub(super) async fn begin(id: &str, settings: &Settings) -> (Self, Inherited) {
         let previous = read(id).await;
         let generation = previous.generation.saturating_add(1);

@@ -122,13 +122,13 @@ fn now(context: &mut Context, director: &Director) -> Cli<Now> {
     })
 }
 
-/// What is known of the servers of a director.
+/// The available information about a director's servers.
 enum Known {
-    /// It does not run.
+    /// The director does not run.
     Nothing,
-    /// What it says itself.
+    /// The states that the director reports itself.
     Told(Vec<Server>),
-    /// What has changed since it started: all others have answered since then, or are `unchecked`.
+    /// The servers whose state has changed since the director started. All others are up or `unchecked`.
     News { servers: Vec<Server>, unchecked: BTreeSet<String>, since: Option<String> },
 }
 
