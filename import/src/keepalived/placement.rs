@@ -196,7 +196,8 @@ pub(super) fn create(
         create_agents(id, group, &sides, plan);
     }
     if stays {
-        // Otherwise the node whose checks answer first would get the group, and keep it.
+        // Delays the group until the checks have started. The scheduler drops this order once one instance
+        // of a clone is active, so the node whose checks answer first can still get the group.
         for check in check_clones(&sides) {
             order(["start", &check], ["start", id], false, plan);
         }
