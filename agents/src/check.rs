@@ -20,6 +20,11 @@ pub(crate) fn passes(id: &str) -> bool {
     Memory::read(&State::at(format!("{STATE_PREFIX}-{id}")).read()).is_good
 }
 
+/// Returns `true` if the check with this id has started on this node.
+pub(crate) fn has_result(id: &str) -> bool {
+    State::at(format!("{STATE_PREFIX}-{id}")).exists()
+}
+
 /// ocf:systole:check.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let state = State::of(call, "state", STATE_PREFIX, "");

@@ -88,6 +88,8 @@ pub(super) enum Preemption {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Memory {
     pub(super) is_promoted: bool,
+    /// The time of the start, until the node has published its first score.
+    pub(super) starting_since_ms: Option<u64>,
     /// The state that the scripts were told last.
     announced: Option<VrrpState>,
     /// The time since which this node has a higher priority than the master.

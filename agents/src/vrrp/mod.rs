@@ -5,6 +5,7 @@
 
 mod election;
 mod notify;
+mod startup;
 
 use std::net::IpAddr;
 use std::process::{Command, Stdio};
@@ -16,6 +17,7 @@ use nix::time::{ClockId, clock_gettime};
 use crate::call::{Call, Failure, fail, tried};
 use crate::state::State;
 use election::{Memory, Preemption, Reading, Standing, Tracked, VrrpState};
+use startup::{Peers, Values};
 
 /// ocf:systole:vrrp.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
@@ -29,6 +31,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "start" | "promote" => {
             state.check()?;
             memory.is_promoted = call.action == "promote";
+            memory.starting_since_ms = if memory.is_promoted { None } else { Some(now_ms()?) };
             advance(call, &state, memory).map(|()| OcfCode::Ok)
         }
         // The next action announces the state: a master that stops is not a backup in between.
@@ -47,6 +50,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             remove_master_attribute(call)?;
             if let Some(attribute) = call.parameter("attribute") {
                 call.remove_attribute(attribute)?;
+                call.remove_attribute(&offer_attribute(attribute))?;
             }
             Ok(OcfCode::Ok)
         }
@@ -66,6 +70,12 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
 
 /// Reads the tracked results, publishes the score and announces changes of state.
 fn advance(call: &Call, state: &State, mut memory: Memory) -> Result<(), Failure> {
+    if let Some(since) = memory.starting_since_ms
+        && startup::awaits_checks(now_ms()?.saturating_sub(since))
+        && !checks_have_started(call)?
+    {
+        return store(state, memory);
+    }
     let standing = standing(call)?;
     // After a split, the cluster can demote one of two masters before it has decided on the addresses.
     let is_still_master = memory.is_leaving_master() && has_address(call)?;
@@ -89,18 +99,50 @@ fn advance(call: &Call, state: &State, mut memory: Memory) -> Result<(), Failure
 }
 
 fn publish(call: &Call, memory: &mut Memory, standing: Standing) -> Result<(), Failure> {
-    let Some(attribute) = call.parameter("attribute") else { return Ok(()) };
+    let Some(attribute) = call.parameter("attribute") else {
+        memory.starting_since_ms = None;
+        return Ok(());
+    };
+    let now = now_ms()?;
+    let Some(since) = memory.starting_since_ms else {
+        return publish_score(call, attribute, memory, standing, now);
+    };
+    let offer = offer_attribute(attribute);
+    // A node removes its offer after it has published its score, so this order of reading misses no node.
+    let peers = Peers {
+        offers: on_other_nodes(call, &offer)?,
+        scores: on_other_nodes(call, attribute)?,
+        expected: call
+            .meta("clone_max")
+            .and_then(|n| n.parse::<usize>().ok()?.checked_sub(1))
+            .unwrap_or(0),
+    };
+    if !standing.has_fault && !peers.allow(standing.priority, now.saturating_sub(since)) {
+        return call.refresh_attribute(&offer, &standing.priority.to_string());
+    }
+    publish_score(call, attribute, memory, standing, now)?;
+    memory.starting_since_ms = None;
+    call.remove_attribute(&offer)
+}
+
+fn publish_score(
+    call: &Call,
+    attribute: &str,
+    memory: &mut Memory,
+    standing: Standing,
+    now_ms: u64,
+) -> Result<(), Failure> {
     let preemption = preemption(call)?;
     let mut master = None;
     if let Some(name) = master_attribute(call) {
         if memory.is_promoted {
             call.refresh_attribute(&name, &standing.priority.to_string())?;
         } else if preemption != Preemption::AtOnce {
-            master = master_priority(call, &name)?;
+            let priorities = on_other_nodes(call, &name)?.into_values().flatten();
+            master = priorities.filter_map(|priority| u8::try_from(priority).ok()).max();
         }
     }
-    let now = tried(clock_gettime(ClockId::CLOCK_MONOTONIC), || "the clock cannot be read".into())?;
-    let score = memory.score(standing, preemption, master, milliseconds(now.into()));
+    let score = memory.score(standing, preemption, master, now_ms);
     call.refresh_attribute(attribute, &score.map_or("-INFINITY".to_owned(), |s| s.to_string()))
 }
 
@@ -117,6 +159,16 @@ fn store(state: &State, memory: Memory) -> Result<(), Failure> {
     state.replace(&tried(serde_json::to_string(&memory), || "the state cannot be stored".into())?)
 }
 
+fn now_ms() -> Result<u64, Failure> {
+    let now = tried(clock_gettime(ClockId::CLOCK_MONOTONIC), || "the clock cannot be read".into())?;
+    Ok(milliseconds(now.into()))
+}
+
+/// Returns the name of the attribute that has the priority of a node until it publishes its first score.
+fn offer_attribute(score_attribute: &str) -> String {
+    format!("{score_attribute}-offer")
+}
+
 fn milliseconds(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
@@ -131,15 +183,25 @@ fn remove_master_attribute(call: &Call) -> Result<(), Failure> {
     master_attribute(call).map_or(Ok(()), |name| call.remove_attribute(&name))
 }
 
-/// Returns the priority of the master, if another node is the master.
-fn master_priority(call: &Call, attribute: &str) -> Result<Option<u8>, Failure> {
+/// Returns the values of a node attribute on all other nodes that have it.
+fn on_other_nodes(call: &Call, attribute: &str) -> Result<Values, Failure> {
     let mut query = Command::new("attrd_updater");
     query.args(["-Q", "-A", "-n", attribute]).stdin(Stdio::null());
     let output = tried(query.output(), || "attrd_updater cannot be run".to_owned())?;
-    let own = format!(" host=\"{}\" ", call.node());
     let text = String::from_utf8_lossy(&output.stdout);
-    let value = |line: &str| line.rsplit_once(" value=")?.1.trim_matches('"').parse().ok();
-    Ok(text.lines().filter(|line| !line.contains(&own)).filter_map(value).max())
+    let entry = |line: &str| {
+        let (node, value) = line.split_once(" host=\"")?.1.split_once("\" value=")?;
+        let value = value.trim_matches('"');
+        (node != call.node() && !value.is_empty()).then(|| (node.to_owned(), value.parse().ok()))
+    };
+    Ok(text.lines().filter_map(entry).collect())
+}
+
+/// Returns `true` if each tracked check has a result on this node.
+fn checks_have_started(call: &Call) -> Result<bool, Failure> {
+    let words = call.node_words("track")?;
+    let mut ids = words.iter().filter_map(|word| Some(split_tracked(word)?.0));
+    Ok(ids.all(crate::check::has_result))
 }
 
 fn preemption(call: &Call) -> Result<Preemption, Failure> {
@@ -165,16 +227,19 @@ fn standing(call: &Call) -> Result<Standing, Failure> {
     Ok(Standing::of(call.node_number("priority", 100)?, &tracked))
 }
 
-/// Parses `SUBJECT:WEIGHT[:reverse]`, and takes the reading of the subject.
-fn read(word: &str, reading: impl Fn(&str) -> Reading) -> Result<Tracked, Failure> {
+/// Splits `SUBJECT:WEIGHT[:reverse]` into its three parts.
+fn split_tracked(word: &str) -> Option<(&str, i32, bool)> {
     let plain = word.strip_suffix(":reverse");
-    let parts = plain.unwrap_or(word).rsplit_once(':');
-    match parts.and_then(|(subject, weight)| Some((subject, weight.parse::<i32>().ok()?))) {
-        Some((subject, weight)) => Ok(Tracked {
-            reading: reading(subject),
-            weight: weight.into(),
-            is_reversed: plain.is_some(),
-        }),
+    let (subject, weight) = plain.unwrap_or(word).rsplit_once(':')?;
+    Some((subject, weight.parse().ok()?, plain.is_some()))
+}
+
+/// Parses a word of `track` or `track_file`, and takes the reading of its subject.
+fn read(word: &str, reading: impl Fn(&str) -> Reading) -> Result<Tracked, Failure> {
+    match split_tracked(word) {
+        Some((subject, weight, is_reversed)) => {
+            Ok(Tracked { reading: reading(subject), weight: weight.into(), is_reversed })
+        }
         None => fail(OcfCode::NotConfigured, format!("'{word}' has no weight: write {word}:0")),
     }
 }

@@ -172,7 +172,12 @@ pub(super) fn create(
         sides.iter().map(|side| side.effects.iter().collect()).collect();
     let has_scripts = group.sync.iter().any(|sync| !sync.notifications.is_empty())
         || group.members.iter().flatten().any(|instance| !instance.notifications.is_empty());
+    // With rules alone, the group would start on the node whose checks answer first, and stay there.
+    let needs_election = first.nopreempt
+        && !check_clones(&sides).is_empty()
+        && sides.iter().all(|side| side.instance.origin.node.is_some());
     let fits_rules = !has_scripts
+        && !needs_election
         && sets.iter().all(|set| *set == sets[0])
         && sides.iter().all(|side| side.fits_rules() && side.nopreempt == first.nopreempt);
     let stays = fits_rules && first.nopreempt;
@@ -194,13 +199,6 @@ pub(super) fn create(
         }
     } else {
         create_agents(id, group, &sides, plan);
-    }
-    if stays {
-        // Delays the group until the checks have started. The scheduler drops this order once one instance
-        // of a clone is active, so the node whose checks answer first can still get the group.
-        for check in check_clones(&sides) {
-            order(["start", &check], ["start", id], false, plan);
-        }
     }
     report_nodes(id, group, &sides, nodes, plan);
 }

@@ -1,0 +1,74 @@
+//! The wait after a start, which lets the node with the highest priority publish the first score.
+//!
+//! The cluster starts the addresses as soon as any node has a score. Without this wait they would start on the
+//! node whose agent runs first. Therefore a new node offers its priority in a second attribute, and holds its score
+//! back until the offers show that no other node is better.
+
+use std::collections::BTreeMap;
+
+/// The time for which a node waits for the offers of missing nodes. keepalived also waits three seconds.
+const WAIT_MS: u64 = 3_000;
+
+/// The values of an attribute on the other nodes. `None` is a value that is not a number, such as `-INFINITY`.
+pub(super) type Values = BTreeMap<String, Option<i64>>;
+
+/// The offers and scores that the other nodes have published.
+#[derive(Debug, Default)]
+pub(super) struct Peers {
+    pub(super) offers: Values,
+    pub(super) scores: Values,
+    /// The number of other nodes in the cluster.
+    pub(super) expected: usize,
+}
+
+impl Peers {
+    /// Returns `true` if a node with this priority may publish its score, `waited_ms` after its start.
+    pub(super) fn allow(&self, priority: u8, waited_ms: u64) -> bool {
+        if self.scores.values().any(Option::is_some) || waited_ms >= 2 * WAIT_MS {
+            return true;
+        }
+        let offers = || self.offers.iter().filter(|(node, _)| !self.scores.contains_key(*node));
+        let is_best = offers().all(|(_, offer)| *offer <= Some(priority.into()));
+        is_best && (offers().count() + self.scores.len() >= self.expected || waited_ms >= WAIT_MS)
+    }
+}
+
+/// Returns `true` while a new node still waits for the first results of its own checks.
+pub(super) fn awaits_checks(waited_ms: u64) -> bool {
+    waited_ms < 2 * WAIT_MS
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn peer(offer: Option<i64>, score: Option<Option<i64>>) -> Peers {
+        let values = |value: Option<Option<i64>>| value.map(|v| ("b".to_owned(), v)).into_iter();
+        Peers {
+            offers: values(offer.map(Some)).collect(),
+            scores: values(score).collect(),
+            expected: 1,
+        }
+    }
+
+    #[test]
+    fn only_the_best_node_publishes_the_first_score() {
+        assert!(peer(Some(90), None).allow(100, 0));
+        assert!(peer(Some(100), None).allow(100, 0));
+        assert!(!peer(Some(110), None).allow(100, WAIT_MS));
+        assert!(peer(None, Some(Some(1_110))).allow(100, 0));
+    }
+
+    #[test]
+    fn a_node_with_a_fault_is_not_awaited() {
+        assert!(peer(None, Some(None)).allow(100, 0));
+        assert!(peer(Some(110), Some(None)).allow(100, 0));
+    }
+
+    #[test]
+    fn a_missing_or_stuck_node_is_awaited_for_a_limited_time() {
+        assert!(!peer(None, None).allow(100, WAIT_MS - 1));
+        assert!(peer(None, None).allow(100, WAIT_MS));
+        assert!(peer(Some(110), None).allow(100, 2 * WAIT_MS));
+    }
+}
