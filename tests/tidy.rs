@@ -16,13 +16,15 @@ const LAYERS: &[&[&str]] = &[
     &["status"],
     &["pcs"],
     &["client"],
+    &["admin"],
     &["pcs-cli", "tools", "pcsd", "node", "lab"],
     &["sim", "ladder", "parsers", "trials"],
     &["systole"],
 ];
 
 /// The crates that talk to other processes, and the one that fuzzes their messages.
-const MAY_USE_WIRE: &[&str] = &["client", "lrmd", "node", "parsers", "pcs-cli", "pcsd", "tools"];
+const MAY_USE_WIRE: &[&str] =
+    &["admin", "client", "lrmd", "node", "parsers", "pcs-cli", "pcsd", "tools"];
 
 /// What a core must not use, and why.
 const BANNED_IN_CORES: &[(&str, &str)] = &[
@@ -228,6 +230,10 @@ impl Imports {
                 }
             }
         }
+        for path in paths_in_code(text) {
+            let name = self.full_name(module, path);
+            self.taken.entry(module.to_owned()).or_default().extend(name);
+        }
     }
 
     /// Returns a name as the whole crate has it; none = it belongs to another crate.
@@ -281,6 +287,34 @@ impl Imports {
         };
         needed.keys().map(|module| need_each_other(module)).collect()
     }
+}
+
+/// Returns the paths such as `crate::a::b` that product code has outside its top-level `use` declarations.
+fn paths_in_code(text: &str) -> Vec<&str> {
+    let mut is_in_use = false;
+    let mut paths = Vec::new();
+    for (_, line) in code_lines(text) {
+        is_in_use |=
+            line.starts_with("use ") || (line.starts_with("pub") && line.contains(" use "));
+        if !is_in_use {
+            let words = line.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
+            paths.extend(
+                words.filter(|word| word.contains("::")).map(|word| word.trim_matches(':')),
+            );
+        }
+        is_in_use &= !line.ends_with(';');
+    }
+    paths
+}
+
+#[test]
+fn paths_in_code_count_as_imports() {
+    let mut imports = Imports::default();
+    imports.taken.extend(["", "a", "b"].map(|module| (module.to_owned(), Vec::new())));
+    imports.read("a", "fn f() {\n    crate::b::g::<u8>();\n}\n");
+    assert!(imports.circles().iter().all(Vec::is_empty));
+    imports.read("b", "fn g() {\n    super::a::f();\n}\n");
+    assert!(imports.circles().contains(&vec!["a", "b"]));
 }
 
 fn module_of(source: &Path, file: &Path) -> String {
@@ -347,6 +381,44 @@ fn cores_do_no_io() {
                         wrong.push(format!("{}:{}: {word}: {why}", shown(&path), number + 1));
                     }
                 }
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Calls that belong in a program and not in the library `admin`, with the reason.
+const BANNED_IN_LIBRARY: &[(&str, &str)] = &[
+    ("print!", "the library reports progress to its observer"),
+    ("println!", "the library reports progress to its observer"),
+    ("dbg!", "the library reports progress to its observer"),
+    ("stdout()", "the library reports progress to its observer"),
+    ("stderr()", "the library reports progress to its observer"),
+    ("stdin()", "the library takes its input from requests"),
+    ("terminal::", "the library does not use a terminal"),
+    ("Held::new", "the observer defers interrupts"),
+    ("mem::forget", "the library frees its memory"),
+    ("::leak(", "the library frees its memory"),
+    (".leak()", "the library frees its memory"),
+    ("process::exit", "the library returns an error"),
+    ("process::abort", "the library returns an error"),
+    ("env::var", "the caller describes the environment in `Host`"),
+    ("env::args", "the caller describes the environment in `Host`"),
+    ("from_environment", "the caller describes the environment in `Host`"),
+    ("hosts::paths", "the caller describes the environment in `Host`"),
+    ("Live::connect", "the caller describes the environment in `Host`"),
+];
+
+#[test]
+fn the_library_does_not_print_leak_exit_or_read_the_environment() {
+    let files = rust_files(&root().join("admin/src"));
+    assert!(files.len() > 10, "only {} files found", files.len());
+    let mut wrong = Vec::new();
+    for path in files.iter().filter(|path| !is_test_file(path)) {
+        let text = fs::read_to_string(path).unwrap();
+        for (number, line) in code_lines(&text) {
+            for (call, reason) in BANNED_IN_LIBRARY.iter().filter(|(call, _)| line.contains(call)) {
+                wrong.push(format!("{}:{}: {call}: {reason}", shown(path), number + 1));
             }
         }
     }

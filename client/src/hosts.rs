@@ -16,7 +16,12 @@ pub fn paths() -> Paths {
 
 /// Returns what helps where no cluster runs: one that was never set up cannot be started.
 pub fn how_to_start() -> &'static str {
-    if paths().corosync_conf().exists() {
+    start_advice(paths().corosync_conf().exists())
+}
+
+/// Returns the advice for a host on which no cluster runs. `is_set_up` is `true` if it has a corosync.conf.
+pub fn start_advice(is_set_up: bool) -> &'static str {
+    if is_set_up {
         "start it with 'pcs cluster start'"
     } else {
         "this host is in no cluster, make one with 'pcs cluster setup'"

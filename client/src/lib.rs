@@ -2,6 +2,7 @@
 //! other hosts, agents, the terminal.
 
 pub mod agent_files;
+pub mod agents;
 pub mod by_hand;
 pub mod cib_source;
 pub mod hosts;

@@ -13,7 +13,7 @@ use crate::interrupts::interrupted;
 use crate::move_over::{self, Objection};
 use cib::Element;
 use cib::edit::{EditError, Request, Target};
-use model::{ExitCode, Paths};
+use model::ExitCode;
 use status::live::LiveInfo;
 use wire::tools::action::WaitIdle;
 use wire::tools::cluster_client::ClusterClient;
@@ -96,10 +96,71 @@ pub struct Live {
     ahead: Option<JoinHandle<Result<LiveInfo, LiveError>>>,
 }
 
+/// The address of a node daemon, and the identity that a client gives to it.
+#[derive(Clone, Debug)]
+pub struct Endpoint {
+    socket: PathBuf,
+    tool: String,
+    /// The user whose access rights apply, or `None` for the effective user of this process.
+    user: Option<String>,
+    /// The environment variable that selects the cluster of another host, if one is set.
+    remote_variable: Option<&'static str>,
+}
+
+impl Endpoint {
+    /// Creates an endpoint for the user of this process. The cluster records changes under the name `tool`.
+    pub fn new(socket: PathBuf, tool: &str) -> Self {
+        Self { socket, tool: tool.to_owned(), user: None, remote_variable: None }
+    }
+
+    /// Creates an endpoint from `SYSTOLE_ROOT`, `CIB_user`, `CIB_server` and `CIB_port`.
+    pub fn from_environment(tool: &str) -> Self {
+        Self {
+            user: std::env::var("CIB_user").ok(),
+            remote_variable: names_another_host(|name| std::env::var_os(name)),
+            ..Self::new(crate::hosts::paths().node_socket(), tool)
+        }
+    }
+
+    /// Acts on behalf of another user. The node daemon allows that only to privileged callers.
+    pub fn with_user(self, user: &str) -> Self {
+        Self { user: Some(user.to_owned()), ..self }
+    }
+
+    /// Connects to the node daemon.
+    ///
+    /// # Errors
+    /// Returns an error if the cluster does not run here, or the environment selects another host.
+    pub fn connect(&self) -> Result<Live, LiveError> {
+        if let Some(variable) = self.remote_variable {
+            return Err(LiveError::Elsewhere(variable));
+        }
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .map_err(|e| LiveError::Failed(e.to_string()))?;
+        let client = runtime
+            .block_on(wire::client::cluster(&self.socket))
+            .map_err(|_unreachable| why_unreachable(&self.socket))?;
+        let user = self.user.clone().unwrap_or_else(effective_user);
+        let caller = Caller { user, client: self.tool.clone(), groups: Vec::new() };
+        Ok(Live { runtime, client, caller, read_only: false, force: false, ahead: None })
+    }
+}
+
+fn effective_user() -> String {
+    let id = nix::unistd::geteuid();
+    if id.is_root() {
+        return "root".to_owned();
+    }
+    let user = nix::unistd::User::from_uid(id).ok().flatten();
+    user.map_or_else(|| id.to_string(), |user| user.name)
+}
+
 impl Live {
-    /// Returns the connection with nothing that could change anything.
-    pub fn read_only(self) -> Self {
-        Self { read_only: true, ..self }
+    /// Sets whether requests that could change anything fail with [`LiveError::ReadOnly`].
+    pub fn set_read_only(&mut self, read_only: bool) {
+        self.read_only = read_only;
     }
 
     /// Returns the connection for a command that has, or lacks, `--force`.
@@ -116,42 +177,7 @@ impl Live {
     /// # Errors
     /// The cluster does not run here, or the caller means another one.
     pub fn connect(tool: &str) -> Result<Self, LiveError> {
-        if let Some(variable) = names_another_host(|name| std::env::var_os(name)) {
-            return Err(LiveError::Elsewhere(variable));
-        }
-        let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-        Self::connect_to(paths.node_socket(), tool)
-    }
-
-    /// Connects to the node daemon that listens on `socket`.
-    ///
-    /// # Errors
-    /// Nobody listens there.
-    pub fn connect_to(socket: PathBuf, tool: &str) -> Result<Self, LiveError> {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .map_err(|e| LiveError::Failed(e.to_string()))?;
-        let client = runtime
-            .block_on(wire::client::cluster(&socket))
-            .map_err(|_nobody| why_unreachable(&socket))?;
-        let own_name = || {
-            let id = nix::unistd::geteuid();
-            if id.is_root() {
-                return "root".to_owned();
-            }
-            let user = nix::unistd::User::from_uid(id).ok().flatten();
-            user.map_or_else(|| id.to_string(), |user| user.name)
-        };
-        let user = std::env::var("CIB_user").unwrap_or_else(|_| own_name());
-        Ok(Self {
-            runtime,
-            client,
-            caller: Caller { user, client: tool.to_owned(), groups: Vec::new() },
-            read_only: false,
-            force: false,
-            ahead: None,
-        })
+        Endpoint::from_environment(tool).connect()
     }
 
     /// Changes the configuration; returns when the change is committed, or refused. Where a DC is just being elected, or

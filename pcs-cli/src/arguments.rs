@@ -74,6 +74,7 @@ pub(super) const VALUED: &[&str] = &[
     "--from",
     "--group",
     "--hints",
+    "--if-version",
     "--name",
     "--node",
     "--node-down",

@@ -8,11 +8,11 @@ use cib::Element;
 use pcs::agent::AgentName;
 use pcs::metadata::{AgentSource as _, OptionClass};
 
-use crate::agents::Agents;
 use crate::arguments::VALUED;
 use crate::context::{Cli, Context, Failure};
 use crate::usage;
 use crate::usage::{AREAS, GLOBAL, Row};
+use client::agents::Agents;
 
 const BASH: &str = r#"# completion of pcs for bash; in ~/.bashrc: source <(pcs completion bash)
 _pcs() {
@@ -111,6 +111,7 @@ fn answer(context: &mut Context, typed: &[&str]) -> Words {
         Some((area, rest)) => {
             if let Some(file) = file {
                 context.arguments.set("-f", file);
+                context.update_source();
             }
             in_area(context, area, rest, current)
         }
@@ -198,18 +199,18 @@ fn arguments(context: &mut Context, row: &Row, given: &[&str], current: &str, fo
         // the agent stands behind the id where there is one
         let place = usize::from(arguments.starts_with("<id>"));
         if given.len() == place {
-            found.extend(agents(&context.agents, area == "stonith", current));
+            found.extend(agents(context.agents(), area == "stonith", current));
         } else if let Some(agent) = given.get(place).filter(|_| place == 1) {
-            found.extend(parameters(&context.agents, agent, area == "stonith"));
+            found.extend(parameters(context.agents(), agent, area == "stonith"));
         }
         return;
     }
     if wants("<standard>") {
-        found.extend(context.agents.standards().into_iter().map(|s| (s, String::new())));
+        found.extend(context.agents().standards().into_iter().map(|s| (s, String::new())));
     }
     if area == "property" && (wants("<name>=") || wants("<name>...")) {
         let mark = if wants("<name>=") { "=" } else { "" };
-        for option in context.agents.options(OptionClass::Cluster) {
+        for option in context.agents().options(OptionClass::Cluster) {
             let about = option.shortdesc.unwrap_or_default();
             found.insert(format!("{}{mark}", option.name), about);
         }
@@ -224,7 +225,7 @@ fn arguments(context: &mut Context, row: &Row, given: &[&str], current: &str, fo
     {
         let agent = AgentName::of(&pcs::resource::whole(&cib, primitive)).to_string();
         let agent = agent.strip_prefix("stonith:").unwrap_or(&agent).to_owned();
-        found.extend(parameters(&context.agents, &agent, area == "stonith"));
+        found.extend(parameters(context.agents(), &agent, area == "stonith"));
     }
 }
 

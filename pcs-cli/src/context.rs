@@ -1,21 +1,20 @@
 //! What a command has at hand: its options, the document, its output.
 
-use std::cell::RefCell;
 use std::io::Write as _;
 
-use cib::Element;
-use pcs::{Environment, Failed, Message, Report, Severity};
-
-pub(crate) use client::hosts::reason;
-
-use crate::agents::Agents;
-use crate::arguments::Arguments;
-use crate::colour;
-use crate::plan::Planning;
-use crate::usage;
-use client::cib_source::SourceError;
-use client::live::{Live, LiveError};
+use admin::plan::DryRun;
+use admin::{Host, Session, Source};
+use client::agents::Agents;
+use client::live::Endpoint;
 use client::terminal;
+
+pub(crate) use crate::output::{capture_errors, print_error};
+pub(crate) use client::hosts::reason;
+pub(crate) use waiting::wait_timeout;
+
+use crate::arguments::Arguments;
+use crate::output::Printer;
+use crate::{colour, usage};
 
 mod document;
 mod waiting;
@@ -47,40 +46,9 @@ impl From<String> for Failure {
 /// What a command returns.
 pub(crate) type Cli<T = ()> = Result<T, Failure>;
 
-pub(crate) fn no_cib(error: &SourceError) -> String {
-    format!("unable to get cib: {}", error.chain())
-}
-
 /// Fails with a text.
 pub(crate) fn fail<T>(text: impl Into<String>) -> Cli<T> {
     Err(Failure::Text(text.into()))
-}
-
-thread_local! {
-    /// The messages that [`capture_errors`] collects.
-    static CAPTURED: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
-}
-
-/// Runs a function, and returns its messages for stderr instead of printing them.
-pub(crate) fn capture_errors<T>(run: impl FnOnce() -> T) -> (T, Vec<String>) {
-    let outer = CAPTURED.replace(Some(Vec::new()));
-    let value = run();
-    (value, CAPTURED.replace(outer).unwrap_or_default())
-}
-
-/// Prints to stderr.
-pub(crate) fn print_error(text: &str) {
-    if CAPTURED.with_borrow_mut(|all| all.as_mut().map(|all| all.push(text.to_owned()))).is_some() {
-        return;
-    }
-    if cfg!(test) {
-        // thousands of made-up lines are run; what they say would bury what a test says
-        return;
-    }
-    let mut stderr = std::io::stderr().lock();
-    let text = if colour::wanted(&stderr) { colour::message(text) } else { text.to_owned() };
-    // nobody is left to be told when stderr is gone
-    let _gone = writeln!(stderr, "{text}");
 }
 
 /// The world of one command line.
@@ -90,8 +58,7 @@ pub(crate) struct Context {
     pub(crate) arguments: Arguments,
     /// What goes to stdout at the end.
     pub(crate) stdout: String,
-    /// Metadata of agents.
-    pub(crate) agents: Agents,
+    pub(crate) session: Session,
     /// Whether stdout is a state of the cluster, which is coloured on a terminal.
     pub(crate) shows_status: bool,
     /// Whether stdout is sentences, which are broken between words on a terminal, as a state is.
@@ -99,14 +66,12 @@ pub(crate) struct Context {
     /// Whether the command is a step of another one that has `--force`; not every step takes that option itself.
     pub(crate) forces_steps: bool,
     hints: bool,
-    live: Option<Live>,
-    /// What `--plan` gathers; none when commands are to do what they say.
-    pub(crate) planning: Option<Planning>,
     /// Whether a refused change is told with one line less, as some commands do.
     pub(crate) terse: bool,
-    /// The configuration as this command read it, until it changes something or has waited. A
-    /// change of the running cluster names the version it was made from: none is lost.
-    configuration: Option<Element>,
+}
+
+fn source(arguments: &Arguments) -> Source {
+    arguments.value("-f").map_or(Source::Cluster, |file| Source::File(file.into()))
 }
 
 impl Context {
@@ -117,19 +82,34 @@ impl Context {
             Some(_) => false,
             None => std::io::IsTerminal::is_terminal(&std::io::stderr()),
         };
+        let host = Host {
+            paths: client::hosts::paths(),
+            endpoint: Endpoint::from_environment("pcs"),
+            agents: Agents::from_environment(),
+        };
+        let mut session = Session::new(source(&arguments), host)
+            .with_observer(Printer { is_interactive: hints })
+            .with_force(arguments.has("--force"));
+        session.replace_dry_run(arguments.has("--plan").then(DryRun::default));
         Self {
             shows_sentences: arguments.has("--plan"),
-            planning: arguments.has("--plan").then(Planning::default),
             arguments,
             stdout: String::new(),
-            agents: Agents::from_environment(),
+            session,
             shows_status: false,
             forces_steps: false,
             hints,
-            live: None,
             terse: false,
-            configuration: None,
         }
+    }
+
+    /// Makes the session follow a change of the option `-f`.
+    pub(crate) fn update_source(&mut self) {
+        self.session.set_source(source(&self.arguments));
+    }
+
+    pub(crate) fn agents(&self) -> &Agents {
+        &self.session.host().agents
     }
 
     /// Warns about numbers that only happen to be no options.
@@ -148,6 +128,14 @@ impl Context {
             return fail(format!(
                 "'{value}' is not a valid --request-timeout value, use a positive integer"
             ));
+        }
+        if let Some(text) = self.arguments.value("--if-version") {
+            let Ok(version) = text.parse() else {
+                return fail(format!(
+                    "'{text}' is not a valid --if-version value, use the version of a plan, such as 0.42"
+                ));
+            };
+            self.session.require_version(Some(version));
         }
         Ok(())
     }
@@ -173,6 +161,11 @@ impl Context {
                 *option != "--plan" && (*option != "--output-format" || !self.has("--plan"))
             });
         }
+        // A version can be required of every command that can commit a change of the CIB.
+        let changes_cib = options.contains(&"-f")
+            || (options.contains(&"--plan")
+                && self.arguments.words.first().is_some_and(|area| area == "resource"));
+        unsupported.retain(|option| *option != "--if-version" || !changes_cib);
         if unsupported.is_empty() {
             return Ok(());
         }
@@ -219,25 +212,6 @@ impl Context {
         Ok(json)
     }
 
-    /// Takes `--wait` with its warning; returns for how long, none when it is not given.
-    pub(crate) fn wait(&mut self) -> Cli<Option<u64>> {
-        if !self.has("--wait") {
-            return Ok(None);
-        }
-        self.deprecated("Using '--wait' is deprecated. Instead, use the 'pcs status wait' command to wait for the cluster to settle into stable state. Use the 'pcs status query resource' commands to verify that the resource is in the expected state after the wait.");
-        let timeout = match self.arguments.value("--wait") {
-            None => 0,
-            Some(text) => match pcs::options::seconds(text) {
-                Some(seconds) => seconds,
-                None => return fail(format!("'{text}' is not a valid number of seconds to wait")),
-            },
-        };
-        if self.has("-f") {
-            return fail("Cannot use '-f' together with '--wait'");
-        }
-        Ok(Some(timeout))
-    }
-
     /// Adds a line to stdout.
     pub(crate) fn print(&mut self, text: &str) {
         self.stdout.push_str(text);
@@ -260,7 +234,7 @@ impl Context {
 
     /// Says on stderr what is being done; a plan does nothing, and says nothing.
     pub(crate) fn progress(&self, text: &str) {
-        if self.planning.is_none() {
+        if !self.is_plan() {
             print_error(text);
         }
     }
@@ -273,40 +247,6 @@ impl Context {
     /// Warns about an old spelling.
     pub(crate) fn deprecated(&mut self, text: &str) {
         print_error(&format!("Deprecation Warning: {text}"));
-    }
-
-    /// Says whether the document is the running cluster's.
-    pub(crate) fn is_live(&self) -> bool {
-        !self.has("-f")
-    }
-
-    /// Returns the connection to the running cluster, made when it is first needed.
-    pub(crate) fn live(&mut self) -> Cli<&mut Live> {
-        if !self.is_running()? {
-            return fail(format!(
-                "cluster is not currently running on this node; {}",
-                client::hosts::how_to_start()
-            ));
-        }
-        self.live.as_mut().ok_or(Failure::Text("cluster is not currently running".to_owned()))
-    }
-
-    /// Says whether the cluster runs on this host; fails where the caller means another one.
-    pub(crate) fn is_running(&mut self) -> Cli<bool> {
-        if self.live.is_none() {
-            match Live::connect("pcs") {
-                Ok(live) if self.planning.is_some() => self.live = Some(live.read_only()),
-                Ok(live) => self.live = Some(live.with_force(self.has("--force"))),
-                Err(LiveError::NotRunning) => return Ok(false),
-                Err(error) => return fail(error.to_string()),
-            }
-        }
-        Ok(true)
-    }
-
-    /// Forgets the connection to the running cluster; the next one who needs it makes a new one.
-    pub(crate) fn disconnect(&mut self) {
-        self.live = None;
     }
 
     /// Writes what was printed so far to stdout; false when nobody reads it any more.
@@ -333,14 +273,6 @@ impl Context {
         written.is_ok()
     }
 
-    /// Returns the name of this node in the running cluster.
-    pub(crate) fn local_node(&mut self) -> Cli<String> {
-        match self.live()?.info() {
-            Ok(info) => Ok(info.local_node),
-            Err(error) => fail(error.to_string()),
-        }
-    }
-
     /// Tells a person what they probably meant.
     pub(crate) fn hint_text(&self, near: &[String]) {
         if self.hints && !near.is_empty() {
@@ -348,120 +280,10 @@ impl Context {
         }
     }
 
-    /// Runs a command of the library that changes the document.
-    pub(crate) fn change<T>(
-        &mut self,
-        command: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
-    ) -> Cli<T> {
-        let before = self.configuration()?;
-        let agents = std::mem::take(&mut self.agents);
-        let mut env = Environment::new(before.clone(), &agents, self.is_live());
-        let outcome = command(&mut env);
-        if outcome.is_ok() && env.cib != before {
-            env.fit_schema();
-        }
-        let (after, reports) = (env.cib, env.reports);
-        let result = self.finish(outcome, &reports);
-        self.agents = agents;
-        let value = result?;
-        self.push(&before, &after)?;
-        Ok(value)
-    }
-
-    /// Runs a command of the library on a copy; returns the document before and after.
-    pub(crate) fn attempt<T>(
-        &mut self,
-        command: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
-    ) -> Cli<((Element, Element), T)> {
-        let before = self.cib()?;
-        let mut after = before.clone();
-        let value = self.with(before.clone(), |env| {
-            let value = command(env)?;
-            after = env.cib.clone();
-            Ok(value)
-        })?;
-        Ok(((before, after), value))
-    }
-
-    /// Runs a command of the library that only reads.
-    pub(crate) fn read<T>(
-        &mut self,
-        command: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
-    ) -> Cli<T> {
-        let cib = self.configuration()?;
-        self.with(cib, command)
-    }
-
-    /// Runs something of the library that reports but has to do with no document.
-    pub(crate) fn with_reports<T>(
-        &self,
-        command: impl FnOnce(&mut Vec<Report>) -> pcs::Outcome<T>,
-    ) -> Cli<T> {
-        let mut reports = Vec::new();
-        let outcome = command(&mut reports);
-        self.finish(outcome, &reports)
-    }
-
-    /// Runs a command of the library that needs no document.
-    pub(crate) fn without_cib<T>(
-        &mut self,
-        command: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
-    ) -> Cli<T> {
-        self.with(Element::new("cib"), command)
-    }
-
-    fn with<T>(
-        &mut self,
-        cib: Element,
-        command: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
-    ) -> Cli<T> {
-        let agents = std::mem::take(&mut self.agents);
-        let mut env = Environment::new(cib, &agents, self.is_live());
-        let outcome = command(&mut env);
-        let reports = env.reports;
-        let result = self.finish(outcome, &reports);
-        self.agents = agents;
-        result
-    }
-
-    fn finish<T>(&self, outcome: pcs::Outcome<T>, reports: &[Report]) -> Cli<T> {
-        for report in reports {
-            print_error(&report.text());
-        }
-        let failure = match outcome {
-            Ok(value) => {
-                return Ok(value);
-            }
-            Err(Failed::Reported) => {
-                print_error("Error: Errors have occurred, therefore pcs is unable to continue");
-                Failure::Reported
-            }
-            Err(Failed::Said) => Failure::Reported,
-            Err(Failed::Because(report)) => {
-                print_error(&report.text());
-                self.hint(&report.message);
-                Failure::Reported
-            }
-        };
-        for report in reports.iter().filter(|r| r.severity == Severity::Error) {
-            self.hint(&report.message);
-        }
-        Err(failure)
-    }
-
     /// Tells a person, not a script, more about what went wrong.
     pub(crate) fn remark(&self, text: &str) {
         if self.hints {
             print_error(&format!("Hint: {text}"));
-        }
-    }
-
-    /// Tells a person, not a script, what was probably meant.
-    fn hint(&self, message: &Message) {
-        if self.hints
-            && let Some(hint) = message.hint()
-        {
-            print_error(&format!("Hint: {hint}"));
         }
     }
 

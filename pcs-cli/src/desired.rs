@@ -7,7 +7,7 @@ use pcs::{desired, plan};
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
-use crate::plan::text as plan_text;
+use admin::plan::text as plan_text;
 use client::cib_source;
 use client::replace::rewrite;
 
@@ -55,11 +55,12 @@ pub(crate) fn apply(context: &mut Context, words: &[String]) -> Cli {
         },
         _ => return usage,
     };
+    context.update_source();
     let wait = context.wait_quietly()?;
     if wait.is_some() && context.has("-f") {
         return fail("Cannot use '-f' together with '--wait'");
     }
-    let wanted = read(&file)?;
+    let wanted = context.upgraded(read(&file)?)?;
     let ((before, after), ()) = context.attempt(|env| desired::apply(env, &wanted))?;
     let patch = cib::patch::diff_unversioned(&before, &after);
     if patch.children().next().is_none() {
@@ -90,5 +91,5 @@ fn read(file: &str) -> Cli<Element> {
     } else {
         cib::parse(&text).or_else(|error| fail(format!("`{file}` is no valid XML: {error}")))?
     };
-    crate::plan::current(element)
+    Ok(element)
 }

@@ -1,8 +1,7 @@
-//! The command line of `pcs`: words in, text out. What commands do is in the `pcs` library.
+//! The command line of `pcs`: it parses the arguments, calls the crates `admin` and `pcs`, and prints.
 
 mod acl;
 mod agent_text;
-mod agents;
 mod alert;
 mod arguments;
 mod booth;
@@ -18,18 +17,16 @@ mod desired;
 mod director;
 mod disaster_recovery;
 mod element;
-mod excerpts;
 mod host;
 pub(crate) mod hosts;
 mod import;
 mod json;
-mod left_running;
 mod local_auth;
 pub mod manual;
 mod node;
 mod node_address;
+mod output;
 mod pcsd;
-mod plan;
 mod property;
 mod qdevice;
 mod quorum;
@@ -40,7 +37,6 @@ mod tag;
 #[cfg(test)]
 mod tests;
 mod usage;
-mod without_quorum;
 mod words;
 
 use arguments::{Arguments, NoArguments};

@@ -104,26 +104,29 @@ fn add_nodes(resources: &[ResourceStatus], id: &str, found: &mut BTreeSet<String
     }
 }
 
-/// Returns the nodes that instances of a promotable clone are active on, with their role: for the
-/// clone's id, or the one of what is inside.
-pub fn promotion(cib: &Element, id: &str) -> Vec<(String, String)> {
+/// Returns the sorted nodes of the promoted instances of a resource, and those of its unpromoted ones.
+pub fn promotion(cib: &Element, id: &str) -> (Vec<String>, Vec<String>) {
     let mut found = BTreeSet::new();
     add_roles(&seen(cib).status.resources, id, false, &mut found);
-    found.into_iter().collect()
+    let nodes = |wanted: bool| {
+        let in_role = found.iter().filter(|(is_promoted, _)| *is_promoted == wanted);
+        in_role.map(|(_, node)| node.clone()).collect()
+    };
+    (nodes(true), nodes(false))
 }
 
 fn add_roles(
     resources: &[ResourceStatus],
     id: &str,
     inside: bool,
-    found: &mut BTreeSet<(String, String)>,
+    found: &mut BTreeSet<(bool, String)>,
 ) {
     for resource in resources {
         let is_meant = inside || resource.configured_id() == id;
         let has_role = matches!(resource.role.as_str(), "Promoted" | "Unpromoted");
         if is_meant && has_role && resource.children.is_empty() {
-            let role = resource.role.to_lowercase();
-            found.extend(resource.nodes.iter().map(|node| (role.clone(), node.clone())));
+            let is_promoted = resource.role == "Promoted";
+            found.extend(resource.nodes.iter().map(|node| (is_promoted, node.clone())));
         }
         add_roles(&resource.children, id, is_meant, found);
     }

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::events::Away;
 use crate::fencings::Fencing;
+use crate::problem::Problem;
 
 /// One node's sight of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,6 +42,9 @@ pub struct LiveInfo {
     /// What should not stay as it is, a sentence each: UNSAFE operation, differing authkeys, own
     /// pauses, a log that has ended, an executor that is away.
     pub warnings: Vec<String>,
+    /// The problems that the members of this partition report.
+    #[serde(default)]
+    pub problems: Vec<Problem>,
     /// When what those warnings tell of happened that tell of an event, in seconds since 1970.
     #[serde(default)]
     pub noted: BTreeMap<String, i64>,

@@ -1,8 +1,6 @@
 //! `crm_resource`: resources asked after and acted on, one by one. What each command does is in
 //! the files beside this one.
 
-use std::time::Duration;
-
 use model::ExitCode;
 use pcs::metadata::OptionClass;
 
@@ -11,7 +9,7 @@ use client::by_hand;
 use super::answer::Answer;
 use super::frame;
 use super::options::{Spec, Takes};
-use super::resource_call::{Call, Said, TOOL, fail, live, no_controller};
+use super::resource_call::{Call, Said, TOOL, fail, library_failure, live, session};
 use super::{
     list_options as lists, resource_agents, resource_by_hand, resource_digests, resource_history,
     resource_parameters, resource_places, resource_queries, resource_relations,
@@ -215,18 +213,16 @@ fn list_options(call: &Call) -> Result<Said, Answer> {
     })
 }
 
-/// How long `--wait` waits when nobody says otherwise.
-const WAIT_USUALLY: Duration = Duration::from_secs(3600);
-
 /// Waits until the cluster has nothing to do; of a file that is always so.
 fn wait(call: &mut Call) -> Result<Said, Answer> {
-    let patience = call.patience()?.unwrap_or(WAIT_USUALLY);
+    let patience = call.patience()?.unwrap_or(admin::DEFAULT_WAIT_TIMEOUT);
     if !call.is_live()? {
         return Ok(Said::default());
     }
-    let is_idle = live()?.wait_idle(patience).map_err(|error| no_controller(&error))?;
-    if is_idle {
-        return Ok(Said::default());
+    match session().wait(patience) {
+        Ok(()) => return Ok(Said::default()),
+        Err(admin::Error::Timeout) => {}
+        Err(error) => return Err(library_failure(&error)),
     }
     let pending = live()?.info().map(|info| info.waiting).unwrap_or_default();
     let pending: Vec<String> = pending.into_iter().map(|what| format!("\n\t{what}")).collect();

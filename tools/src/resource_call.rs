@@ -9,8 +9,11 @@ use status::effective::effective;
 use status::facts;
 use status::seen::Seen;
 
+use admin::progress::{InterruptGuard, TemporaryChange};
+use admin::{Host, Observer, Progress, Session, Source};
 use client::cib_source::{CibSource, SourceError};
-use client::live::{Live, LiveError};
+use client::interrupts::Held;
+use client::live::{Endpoint, Live, LiveError};
 
 use super::answer::Answer;
 use super::frame;
@@ -212,4 +215,34 @@ pub(super) fn no_controller(error: &LiveError) -> Answer {
 /// Connects to the running cluster.
 pub(super) fn live() -> Result<Live, Answer> {
     Live::connect(TOOL).map_err(|error| no_controller(&error))
+}
+
+/// Defers interrupts during temporary changes. The tool prints no progress.
+struct Silent;
+
+impl Observer for Silent {
+    fn progress(&self, _: Progress) {}
+
+    fn temporary_change(&self, change: &TemporaryChange) -> Option<Box<dyn InterruptGuard>> {
+        Some(Box::new(Held::new(change.to_string())))
+    }
+}
+
+/// Returns a session for the running cluster.
+pub(super) fn session() -> Session {
+    let host = Host {
+        paths: client::hosts::paths(),
+        endpoint: Endpoint::from_environment(TOOL),
+        ..Host::new(TOOL)
+    };
+    Session::new(Source::Cluster, host).with_observer(Silent)
+}
+
+/// Returns the tool's output for an error of the library.
+pub(super) fn library_failure(error: &admin::Error) -> Answer {
+    match error {
+        admin::Error::Daemon(error) => no_controller(error),
+        admin::Error::NotRunning { .. } => no_controller(&LiveError::NotRunning),
+        _ => fail(error.exit_code(), format!("Error performing operation: {error}")),
+    }
 }

@@ -2,18 +2,18 @@
 //! restarted.
 
 use std::fmt::Write as _;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+use admin::resource::{ResourceError, RestartRequest, RestartTimeout};
+use admin::{DEFAULT_WAIT_TIMEOUT, Error};
 use cib::Element;
 use cib::edit::{Request, Target};
-use client::interrupts::Held;
 use model::ExitCode;
-use status::effective::{effective, own};
+use status::effective::effective;
 
 use super::answer::Answer;
 use super::frame::with_text;
-use super::resource_call::{Call, Said, fail, live, no_controller};
-use super::resource_queries::places;
+use super::resource_call::{Call, Said, fail, library_failure, session};
 use super::resource_relations;
 
 /// The kind of set a command means.
@@ -279,102 +279,37 @@ pub(super) fn delete_resource(call: &mut Call) -> Result<Said, Answer> {
     Ok(Said::default())
 }
 
-/// How long `--restart` waits when nobody says otherwise.
-const RESTART_USUALLY: Duration = Duration::from_secs(3600);
-
-/// `--restart`: stops a resource with what depends on it, and lets it start again. What was set
-/// before comes back whatever happens.
+/// Runs `--restart`, which stops a resource with its dependents and starts it again.
 pub(super) fn restart(call: &mut Call) -> Result<Said, Answer> {
     let id = call.resource()?.to_owned();
-    let patience = call.patience()?.unwrap_or(RESTART_USUALLY);
+    let limit = call.patience()?.unwrap_or(DEFAULT_WAIT_TIMEOUT);
     if !call.is_live()? {
         return Err(fail(ExitCode::Usage, "--restart needs the running cluster, not a file"));
     }
     let document = call.document()?;
-    let element = call.element(&document)?;
-    let parent = pcs::resource::parent(&document, element.id().unwrap_or_default());
-    let target =
-        parent.filter(|parent| pcs::resource::is_clone(parent)).unwrap_or(&element).clone();
-    let status = call.seen(&document)?.status;
-    if places(&status, &id).is_empty() {
-        return Err(fail(
-            ExitCode::Error,
-            format!("'{id}' is not running anywhere and so cannot be restarted"),
-        ));
-    }
-    let deadline = Instant::now() + patience;
-    let before = own(&target, "meta_attributes", "target-role").map(str::to_owned);
-    let owner = target.id().unwrap_or_default().to_owned();
-    let _held = Held::new(format!("'{owner}' is not kept stopped"));
-    change_role(call, &owner, Some("Stopped"))?;
-    let stopped = wait_until_idle(deadline);
-    let is_left = call.document().and_then(|document| {
-        let seen = call.seen(&document)?;
-        Ok(!places(&seen.status, &id).is_empty())
-    });
-    change_role(call, &owner, before.as_deref())?;
-    stopped?;
-    if is_left? {
-        return Err(fail(
-            ExitCode::Error,
-            format!("'{id}' could not be stopped; `crm_resource --why -r {id}` says why"),
-        ));
-    }
-    wait_until_idle(deadline)?;
-    let document = call.document()?;
-    let status = call.seen(&document)?.status;
-    if places(&status, &id).is_empty() {
-        return Err(fail(
-            ExitCode::Error,
-            format!(
-                "'{id}' was stopped and did not start again; `crm_resource --why -r {id}` says why"
-            ),
-        ));
-    }
-    Ok(Said::default())
-}
-
-fn change_role(call: &mut Call, id: &str, role: Option<&str>) -> Result<(), Answer> {
-    let document = call.document()?;
-    let Some(element) = pcs::resource::find(&document, id) else {
-        return Err(fail(ExitCode::NoSuch, format!("'{id}' was deleted meanwhile")));
+    let resource = call.element(&document)?.id().unwrap_or(&id).to_owned();
+    let timeout = Instant::now()
+        .checked_add(limit)
+        .map_or(RestartTimeout::PerStep(limit), RestartTimeout::Deadline);
+    let Err(error) = session().restart_resource(&RestartRequest { resource, node: None, timeout })
+    else {
+        return Ok(Said::default());
     };
-    let known = element
-        .children_named("meta_attributes")
-        .flat_map(|set| set.children_named("nvpair").map(move |pair| (set, pair)))
-        .find(|(_, pair)| pair.get("name") == Some("target-role"));
-    let request = match (role, known) {
-        (None, None) => return Ok(()),
-        (None, Some((_, pair))) => Request::Delete {
-            target: Target::Section("resources".to_owned()),
-            xml: Some(Element::new("nvpair").with("id", pair.id().unwrap_or_default())),
-        },
-        (Some(role), known) => {
-            let usual = format!("{id}-meta_attributes");
-            let set = known.and_then(|(set, _)| set.id()).unwrap_or(&usual);
-            let usual = pair_id(set, "target-role");
-            let pair = known.and_then(|(_, pair)| pair.id()).unwrap_or(&usual);
-            let pair = Element::new("nvpair")
-                .with("id", pair)
-                .with("name", "target-role")
-                .with("value", role);
-            let set = Element::new("meta_attributes").with("id", set).with_child(pair);
-            Request::Modify {
-                target: Target::Section("resources".to_owned()),
-                xml: Element::new(element.name()).with("id", id).with_child(set),
-                allow_create: false,
-            }
+    let advice = format!("`crm_resource --why -r {id}` says why");
+    let text = match &error {
+        Error::Resource(ResourceError::NotActive { .. }) => {
+            format!("'{id}' is not running anywhere and so cannot be restarted")
         }
+        Error::Resource(ResourceError::NotStopped { .. }) => {
+            format!("'{id}' could not be stopped; {advice}")
+        }
+        Error::Resource(ResourceError::NotRestarted { .. }) => {
+            format!("'{id}' was stopped and did not start again; {advice}")
+        }
+        Error::Timeout => "the cluster was still busy when the time was over".to_owned(),
+        _ => return Err(library_failure(&error)),
     };
-    call.change(&request)
-}
-
-fn wait_until_idle(deadline: Instant) -> Result<(), Answer> {
-    let left = deadline.saturating_duration_since(Instant::now());
-    match live()?.wait_idle(left).map_err(|error| no_controller(&error))? {
-        true => Ok(()),
-        false => Err(fail(ExitCode::Timeout, "the cluster was still busy when the time was over")),
-    }
+    Err(fail(error.exit_code(), text))
 }
 
 #[cfg(test)]

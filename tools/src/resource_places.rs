@@ -7,6 +7,7 @@ use cib::edit::{Request, Target};
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
 use model::ExitCode;
+use pcs::resource::ban;
 use pengine::status::{ResourceKind, ResourceStatus};
 
 use super::answer::Answer;
@@ -22,59 +23,17 @@ struct Wish<'a> {
 }
 
 impl Wish<'_> {
-    fn role(&self) -> &'static str {
-        if self.promoted { "Promoted" } else { "Started" }
-    }
-
-    fn element(&self, id: &str, score: &str, names: [&str; 3]) -> Element {
-        let mut element = Element::new("rsc_location")
-            .with("id", id)
-            .with("rsc", self.resource)
-            .with("role", self.role());
-        let Some(until) = self.until else {
-            element.set("node", self.node);
-            element.set("score", score);
-            return element;
-        };
-        let [rule, expression, lifetime] = names;
-        element.push(
-            Element::new("rule")
-                .with("id", rule)
-                .with("score", score)
-                .with("boolean-op", "and")
-                .with_child(
-                    Element::new("expression")
-                        .with("id", expression)
-                        .with("attribute", "#uname")
-                        .with("operation", "eq")
-                        .with("value", self.node)
-                        .with("type", "string"),
-                )
-                .with_child(
-                    Element::new("date_expression")
-                        .with("id", lifetime)
-                        .with("operation", "lt")
-                        .with("end", until),
-                ),
-        );
-        element
+    fn request(&self) -> ban::Request<'_> {
+        let Self { resource, node, promoted, until } = *self;
+        ban::Request { resource, node: Some(node), promoted, until, bad_lifetime: None }
     }
 
     fn ban(&self) -> Element {
-        let id = format!("cli-ban-{}-on-{}", self.resource, self.node);
-        let names = [format!("{id}-rule"), format!("{id}-expr"), format!("{id}-lifetime")];
-        self.element(&id, "-INFINITY", [&names[0], &names[1], &names[2]])
+        self.request().ban_constraint(self.node)
     }
 
     fn prefer(&self) -> Element {
-        let resource = self.resource;
-        let names =
-            ["rule", "expr", "lifetime-end"].map(|part| format!("cli-prefer-{part}-{resource}"));
-        self.element(
-            &format!("cli-prefer-{resource}"),
-            "INFINITY",
-            [&names[0], &names[1], &names[2]],
-        )
+        self.request().preference_constraint(self.node)
     }
 }
 
@@ -292,7 +251,7 @@ fn own_constraints(
             None => *id == prefer || id.starts_with(&bans),
             Some(node) => {
                 id.strip_prefix(&bans) == Some(node)
-                    || (*id == prefer && (any_preference || node_of(constraint) == Some(node)))
+                    || (*id == prefer && (any_preference || ban::node_of(constraint) == Some(node)))
             }
         })
         .map(|(_, id)| id.to_owned())
@@ -306,21 +265,9 @@ fn constraints(document: &Element) -> impl Iterator<Item = &Element> {
         .flat_map(|all| all.children_named("rsc_location"))
 }
 
-/// The node a constraint that was made here is about.
-fn node_of(constraint: &Element) -> Option<&str> {
-    constraint.get("node").or_else(|| {
-        constraint.descendants().find(|e| e.get("attribute") == Some("#uname"))?.get("value")
-    })
-}
-
-/// Tells whether a constraint's lifetime is over.
+/// Returns `true` if the lifetime of the constraint with this id has ended.
 fn is_expired(document: &Element, id: &str, now: &str) -> bool {
-    constraints(document)
-        .filter(|constraint| constraint.id() == Some(id))
-        .flat_map(Element::descendants)
-        .filter(|e| e.name() == "date_expression" && e.get("operation") == Some("lt"))
-        .filter_map(|e| e.get("end"))
-        .any(|end| end < now)
+    constraints(document).any(|found| found.id() == Some(id) && ban::is_expired(found, now))
 }
 
 fn remove(call: &mut Call, id: &str) -> Result<(), Answer> {
@@ -348,20 +295,16 @@ pub(super) fn clear(call: &mut Call) -> Result<Said, Answer> {
         });
     }
     if call.options.has("expired") {
-        let now = now();
+        let now = status::clock::now();
         ids.retain(|id| is_expired(&scene.document, id, &now));
     }
     take_away(call, ids)
 }
 
-fn now() -> String {
-    Timestamp::now().to_zoned(TimeZone::UTC).strftime("%Y-%m-%d %H:%M:%SZ").to_string()
-}
-
 /// Takes away what has expired, whatever resource it is about.
 fn clear_expired(call: &mut Call) -> Result<Said, Answer> {
     let document = call.document()?;
-    let now = now();
+    let now = status::clock::now();
     let ids = constraints(&document)
         .filter_map(Element::id)
         .filter(|id| id.starts_with("cli-") && is_expired(&document, id, &now))

@@ -80,6 +80,7 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
         warnings,
         noted: times(true),
         since: times(false),
+        problems: Vec::new(),
         fencings: core.fencer().records_with_archive().into_iter().map(fencing).collect(),
         executor_connected: daemon.executor_connected,
         leaving: core.is_leaving(),

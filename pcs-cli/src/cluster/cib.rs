@@ -131,7 +131,7 @@ fn read(file: &str) -> Cli<Element> {
 }
 
 /// Returns for how long to wait for a running cluster; none when nobody wants to.
-pub(super) fn wait(context: &mut Context) -> Cli<Option<u64>> {
+pub(super) fn wait(context: &mut Context) -> Cli<Option<std::time::Duration>> {
     let wait = context.wait_quietly()?;
     if wait.is_some() && context.has("-f") {
         return fail("Cannot use '-f' together with '--wait'");

@@ -85,17 +85,17 @@ pub(crate) fn change(
     let mut after = before.clone();
     edit(&mut after, context)?;
     if after.to_string() == before.to_string() {
-        if let Some(planning) = &mut context.planning {
-            planning.tell(Vec::new());
+        if let Some(dry_run) = context.session.dry_run() {
+            dry_run.record_host_steps(Vec::new());
         }
         return Ok(());
     }
     if context.has("--corosync_conf") {
         let path = hosts::corosync_conf_path(context);
-        if let Some(planning) = &mut context.planning {
+        if let Some(dry_run) = context.session.dry_run() {
             let mut lines = vec![format!("Write '{}':", path.display())];
             lines.extend(changed_lines(&before.to_string(), &after.to_string()));
-            planning.tell(lines);
+            dry_run.record_host_steps(lines);
             return Ok(());
         }
         return write(&path, &after);
@@ -104,8 +104,8 @@ pub(crate) fn change(
     let peers = hosts::peers(&hosts::known_hosts()?, &names)?;
     // Members with different files are worse than none with the new one.
     let peers = reachable(context, peers)?;
-    if let Some(planning) = &mut context.planning {
-        planning.tell(planned_send(&peers, &before, &after));
+    if let Some(dry_run) = context.session.dry_run() {
+        dry_run.record_host_steps(planned_send(&peers, &before, &after));
         return Ok(());
     }
     send(context, &peers, &mut after)

@@ -387,7 +387,7 @@ fn stop(context: &mut Context, words: &[String]) -> Cli {
             if !context.force() {
                 quorum_loss::refuse_for_this_node(context)?;
             }
-            crate::left_running::warn_before_stop(context, &[]);
+            context.session.warn_before_stop(&[]);
             progress("Stopping Cluster (pacemaker)...");
             stop_here(Request::ClusterStop, limit).or_else(|failure| {
                 prefixed("Unable to stop the cluster on this host: ", failure)
@@ -400,7 +400,7 @@ fn stop(context: &mut Context, words: &[String]) -> Cli {
                 quorum_loss::refuse_for(context, &peers)?;
             }
             let names: Vec<&str> = peers.iter().map(|peer| peer.name.as_str()).collect();
-            crate::left_running::warn_before_stop(context, &names);
+            context.session.warn_before_stop(&names);
             stop_on(&peers, all, limit)
         }
     }

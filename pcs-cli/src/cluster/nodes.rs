@@ -99,8 +99,8 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
         lines.extend(own);
         lines.push(format!("Write corosync.conf on {name}"));
         lines.extend(then);
-        if let Some(planning) = &mut context.planning {
-            planning.tell(lines);
+        if let Some(dry_run) = context.session.dry_run() {
+            dry_run.record_host_steps(lines);
         }
         return Ok(());
     }

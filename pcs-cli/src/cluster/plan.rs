@@ -107,7 +107,9 @@ pub(crate) fn forget(
     node: Option<&str>,
     refresh: bool,
 ) -> Cli {
-    context.plan_event(|cib| pcs::history::forget(cib, resource, node, !refresh))
+    context.call(|session| {
+        session.simulate_event(|cib| pcs::history::forget(cib, resource, node, !refresh))
+    })
 }
 
 /// The votes of the nodes that would be here.
@@ -161,16 +163,18 @@ impl Votes {
     fn plan(self, context: &mut Context, event: impl FnOnce(&mut Element)) -> Cli {
         let Self { total, expected, needed, .. } = self;
         let had_quorum = context.cib()?.get("have-quorum").is_some_and(model::is_true);
-        context.plan_event(|cib| {
-            event(cib);
-            cib.set("have-quorum", if self.are_a_quorum() { "1" } else { "0" });
+        context.call(|session| {
+            session.simulate_event(|cib| {
+                event(cib);
+                cib.set("have-quorum", if self.are_a_quorum() { "1" } else { "0" });
+            })
         })?;
         if had_quorum
             && !self.are_a_quorum()
             && total > 0
-            && let Some(planning) = &mut context.planning
+            && let Some(dry_run) = context.session.dry_run()
         {
-            planning.warn(format!(
+            dry_run.warn(format!(
                 "the rest has no quorum: {total} of {expected} votes, {needed} are needed"
             ));
         }

@@ -171,10 +171,10 @@ fn write_file(context: &mut Context, mut setup: Setup) -> Cli {
             path.display()
         ));
     }
-    if let Some(planning) = &mut context.planning {
+    if let Some(dry_run) = context.session.dry_run() {
         let mut lines = vec![format!("Write '{}':", path.display())];
         lines.extend(changed_lines("", &document.to_string()));
-        planning.tell(lines);
+        dry_run.record_host_steps(lines);
         return Ok(());
     }
     write(&path, &document)
@@ -210,8 +210,8 @@ fn set_up(context: &mut Context, mut setup: Setup) -> Cli {
         lines.push(format!("Write corosync.conf on {}:", names.join(", ")));
         lines.extend(changed_lines("", &document.to_string()));
         lines.extend(then);
-        if let Some(planning) = &mut context.planning {
-            planning.tell(lines);
+        if let Some(dry_run) = context.session.dry_run() {
+            dry_run.record_host_steps(lines);
         }
         return Ok(());
     }

@@ -41,7 +41,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             let cib = context.configuration()?;
             let parts = library::parts(&cib, &find(&cib, id)?);
             let force = context.force();
-            context.stop_before_delete(&parts, false)?;
+            context.stop_before_delete(&parts)?;
             context.change(|env| library::remove(env, &parts, force))
         }
         _ => unknown("director", command, &COMMANDS),

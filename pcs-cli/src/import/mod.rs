@@ -17,7 +17,7 @@ use pcs::metadata::AgentSource as _;
 use serde_json::json;
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
-use crate::plan::Planning;
+use admin::plan::DryRun;
 use trial::{Conditions, Trial};
 
 /// Runs `pcs import FILE… [--plan | --apply]`.
@@ -37,7 +37,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         let script_user = nix::unistd::User::from_name("keepalived_script").ok().flatten();
         facts.script_user = script_user.map(|user| user.name);
         let address = AgentName::parse("ocf:heartbeat:IPaddr2");
-        let address = address.and_then(|name| context.agents.metadata(&name).ok());
+        let address = address.and_then(|name| context.agents().metadata(&name).ok());
         facts.address_checks_link =
             address.is_some_and(|agent| agent.parameter("check_link_status").is_some());
     }
@@ -144,9 +144,9 @@ fn as_json(plan: &Plan) -> serde_json::Value {
 
 /// Returns what can start services on this host. Where systemd does not run, scripts do before its units.
 fn services(context: &Context) -> BTreeSet<String> {
-    let scripts = context.agents.agents("lsb");
-    let has_systemd = context.agents.standards().iter().any(|standard| standard == "systemd");
-    let mut units = context.agents.agents("systemd");
+    let scripts = context.agents().agents("lsb");
+    let has_systemd = context.agents().standards().iter().any(|standard| standard == "systemd");
+    let mut units = context.agents().agents("systemd");
     units.retain(|name| has_systemd || !scripts.contains(name));
     let units = units.iter().map(|name| format!("systemd:{name}"));
     units.chain(scripts.iter().map(|name| format!("lsb:{name}"))).collect()
@@ -161,9 +161,9 @@ fn configuration(context: &mut Context, has_cluster: bool, applies: bool) -> Cli
         return context.cib().map(Some);
     }
     // Printing creates no file, and needs no rights on the cluster.
-    let own = context.planning.replace(Planning::default());
+    let own = context.session.replace_dry_run(Some(DryRun::default()));
     let document = context.cib().ok();
-    context.planning = own;
+    context.session.replace_dry_run(own);
     Ok(document)
 }
 
@@ -207,7 +207,7 @@ fn form_cluster(context: &mut Context, plan: &Plan) -> Cli {
             return Err(Failure::Exit(1));
         }
     }
-    context.disconnect();
+    context.session.disconnect();
     Ok(())
 }
 
@@ -256,7 +256,7 @@ fn check_agents(context: &mut Context, before: &Element, after: &Element) -> Cli
         if agent.is_remote() || (!is_address(resource) && addresses.any(is_floating)) {
             continue;
         }
-        let Some(answer) = context.agents.validate(&agent, &pairs) else { continue };
+        let Some(answer) = context.agents().validate(&agent, &pairs) else { continue };
         let text = format!("{id} ({agent}): {}", answer.output.join(", "));
         if !answer.is_installed {
             missing.push(format!("  {text}"));

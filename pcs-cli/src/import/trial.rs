@@ -9,7 +9,7 @@ use super::keys::Key;
 use super::store::{Selection, Store};
 use crate::arguments::{Arguments, NoArguments};
 use crate::context::{Cli, Context, capture_errors, fail};
-use crate::plan::Planning;
+use admin::plan::DryRun;
 
 /// The parts of the host that count in a trial.
 #[derive(Clone, Copy, Debug)]
@@ -44,10 +44,10 @@ pub(super) fn run(
     commands: &[(usize, Command)],
     conditions: Conditions,
 ) -> Trial {
-    let own = (context.planning.take(), std::mem::take(&mut context.stdout));
-    let batch = context.agents.for_batch();
-    let agents = std::mem::replace(&mut context.agents, batch);
-    let mut store = Store::new(before.clone(), &context.agents);
+    let own = (context.session.replace_dry_run(None), std::mem::take(&mut context.stdout));
+    let batch = context.agents().for_batch();
+    let agents = context.session.replace_agents(batch);
+    let mut store = Store::new(before.clone(), context.agents());
     let (mut refusals, mut warnings) = (BTreeMap::new(), Vec::new());
     let mut forced = BTreeSet::new();
     let may_add_force = context.has("--force") && !conditions.forces_steps;
@@ -69,8 +69,9 @@ pub(super) fn run(
             Err(reason) => drop(refusals.insert(*number, reason)),
         }
     }
-    (context.planning, context.stdout) = own;
-    context.agents = agents;
+    context.session.replace_dry_run(own.0);
+    context.stdout = own.1;
+    context.session.replace_agents(agents);
     Trial { document: store.document(), refusals, forced, warnings }
 }
 
@@ -94,12 +95,12 @@ fn step(
         if changed.get("validate-with") != excerpt.get("validate-with") {
             // a newer schema changes all elements
             let (changed, warnings) = attempt(context, &store.document(), command, conditions)?;
-            *store = Store::new(changed, &context.agents);
+            *store = Store::new(changed, context.agents());
             return Ok(warnings);
         }
-        keys = store.collisions(&selection, &changed, &context.agents);
+        keys = store.collisions(&selection, &changed, context.agents());
         if keys.is_empty() {
-            store.update(&selection, changed, &context.agents);
+            store.update(&selection, changed, context.agents());
             return Ok(warnings);
         }
     }
@@ -119,8 +120,8 @@ fn attempt(
     };
     let mut force = conditions.forces_steps;
     loop {
-        context.planning = Some(Planning::of(document.clone()));
-        let failures = context.agents.failed_lookups();
+        context.session.replace_dry_run(Some(DryRun::on(document.clone())));
+        let failures = context.agents().failed_lookups();
         let (is_done, messages) = capture_errors(|| match command.xml() {
             Some((section, xml)) => {
                 add_xml(context, section, xml).map_err(|failure| context.explain(&failure)).is_ok()
@@ -128,10 +129,10 @@ fn attempt(
             None => carry_out(context, &argv, is_live, force),
         });
         if is_done {
-            let changed = context.planning.take().and_then(|planning| planning.document);
+            let changed = context.session.replace_dry_run(None).and_then(|run| run.cib().cloned());
             return Ok((changed.unwrap_or_else(|| document.clone()), messages));
         }
-        if force || conditions.needs_agents || context.agents.failed_lookups() == failures {
+        if force || conditions.needs_agents || context.agents().failed_lookups() == failures {
             return Err(reason(&messages));
         }
         // the agent is not installed here, so its parameters cannot be checked
@@ -171,9 +172,11 @@ pub(super) fn carry_out(
         arguments.set("-f", context.arguments.value("-f").unwrap_or("/dev/null"));
     }
     let own = std::mem::replace(&mut context.arguments, arguments);
+    context.update_source();
     context.forces_steps = force;
     let result = crate::dispatch(context).map_err(|failure| context.explain(&failure));
     context.arguments = own;
+    context.update_source();
     context.forces_steps = false;
     result.is_ok()
 }

@@ -32,7 +32,7 @@ pub(crate) fn clone(context: &mut Context, words: &[String], promotable: bool) -
     let wait = context.wait()?;
     let force = context.force();
     context.change(|env| clone::clone(env, id, clone_id.as_deref(), &meta, promotable, force))?;
-    super::live_move::wait_and_tell(context, wait, id)
+    context.wait_and_locate(wait, id)
 }
 
 /// Runs `pcs resource unclone ID`.
@@ -43,5 +43,5 @@ pub(crate) fn unclone(context: &mut Context, words: &[String]) -> Cli {
     };
     let wait = context.wait()?;
     context.change(|env| clone::unclone(env, id))?;
-    super::live_move::wait_and_tell(context, wait, id)
+    context.wait_and_locate(wait, id)
 }

@@ -40,11 +40,15 @@ pub(crate) fn resource(context: &mut Context, words: &[String]) -> Cli {
     }
     context.wait_until_done(wait)?;
     let expected = !request.disabled;
-    if wait.is_some() { super::live_move::tell(context, id, expected) } else { Ok(()) }
+    if wait.is_some() { context.expect_active(id, expected) } else { Ok(()) }
 }
 
 /// Takes `--wait`. What is wrong with it is said only of an agent that is there.
-fn wait(context: &mut Context, request: &Request, stonith: bool) -> Cli<Option<u64>> {
+fn wait(
+    context: &mut Context,
+    request: &Request,
+    stonith: bool,
+) -> Cli<Option<std::time::Duration>> {
     let wait = context.wait();
     if wait.is_err() {
         context.without_cib(|env| create::check_agent(env, request, stonith))?;
@@ -79,7 +83,7 @@ pub(crate) fn stonith(context: &mut Context, words: &[String]) -> Cli {
     context.change(|env| create::create_stonith(env, &request))?;
     context.wait_until_done(wait)?;
     let expected = !request.disabled;
-    if wait.is_some() { super::live_move::tell(context, id, expected) } else { Ok(()) }
+    if wait.is_some() { context.expect_active(id, expected) } else { Ok(()) }
 }
 
 fn parse(context: &mut Context, words: &[String], future: bool, request: &mut Request) -> Cli {

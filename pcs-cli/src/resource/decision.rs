@@ -39,7 +39,7 @@ pub(super) fn read(context: &mut Context) -> Cli<(Element, Option<String>)> {
     } else {
         (context.cib()?, None)
     };
-    let mut document = crate::plan::current(document)?;
+    let mut document = context.upgraded(document)?;
     let names = |option: &str| -> Vec<String> {
         let names = context.arguments.value(option).unwrap_or_default().split(',');
         names.filter(|name| !name.is_empty()).map(str::to_owned).collect()

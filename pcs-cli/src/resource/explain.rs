@@ -158,7 +158,7 @@ fn from_excerpt(context: &mut Context, id: &str) -> Cli<Option<(Element, Explain
         return Ok(None);
     }
     let Excerpt { document, is_whole } = context.about_resource(id)?;
-    let document = crate::plan::current(document)?;
+    let document = context.upgraded(document)?;
     let explained = explained(&document, Some(id));
     // the columns of a plan's lines are as wide as the widest, whatever that is about
     let has_lines = !explained.plan.report.actions.is_empty();

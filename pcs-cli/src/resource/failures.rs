@@ -157,7 +157,7 @@ pub(crate) fn forget(context: &mut Context, words: &[String], refresh: bool) -> 
     if let Some(id) = &words.resource {
         let cib = context.configuration()?;
         let exists = pcs::resource::find(&cib, id).is_some();
-        if !exists && (context.is_plan() || !context.is_orphan(id)?) {
+        if !exists && (context.is_plan() || !context.call(|session| session.has_history(id))?) {
             context.hint_text(&pcs::resource::near(&cib, id).into_iter().collect::<Vec<_>>());
             return fail(format!("Resource '{id}' does not exist"));
         }

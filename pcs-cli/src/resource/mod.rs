@@ -8,7 +8,6 @@ mod decision;
 pub(crate) mod explain;
 pub(crate) mod failures;
 pub(crate) mod live;
-pub(crate) mod live_move;
 pub(crate) mod moves;
 pub(crate) mod relations;
 pub(crate) mod relocate;
@@ -19,11 +18,11 @@ pub(crate) mod text;
 
 use std::collections::BTreeMap;
 
+use admin::resource::{DeleteRequest, Kind};
 use cib::Element;
 use pcs::resource::config::Resources;
 use pcs::resource::group::{self, Place};
-use pcs::resource::{self, delete, enable, update};
-use pcs::text::quoted;
+use pcs::resource::{self, enable, update};
 
 use crate::agent_text;
 use crate::context::{Cli, Context, Failure, fail};
@@ -386,29 +385,10 @@ pub(crate) fn delete_resources(context: &mut Context, words: &[String], stonith:
         return Err(Failure::Usage { area, command: if typed { "remove" } else { "delete" } });
     }
     words::only_once(words)?;
-    let cib = context.configuration()?;
-    let missing: Vec<&String> =
-        words.iter().filter(|id| resource::find(&cib, id).is_none()).collect();
-    if !missing.is_empty() {
-        let what = if stonith { "stonith resource" } else { "resource" };
-        let many = if missing.len() == 1 { "" } else { "s" };
-        let near: Vec<String> = missing.iter().filter_map(|id| resource::near(&cib, id)).collect();
-        context.hint_text(&near);
-        return fail(format!("Unable to find {what}{many}: {}", quoted(missing)));
-    }
-    let wrong = ids_of_kind(&cib, words, !stonith);
-    if !wrong.is_empty() {
-        let (what, other) =
-            if stonith { ("resource", "resource") } else { ("stonith resource", "stonith") };
-        let many = if wrong.len() == 1 { "" } else { "s" };
-        return fail(format!(
-            "This command cannot remove {what}{many}: {}. Use 'pcs {other} remove' instead.",
-            quoted(wrong)
-        ));
-    }
-    let force = context.force();
-    context.stop_before_delete(words, stonith)?;
-    context.change(|env| delete::delete(env, words, stonith, force))
+    context.configuration()?;
+    let kind = if stonith { Kind::FenceDevice } else { Kind::Resource };
+    let request = DeleteRequest { ids: words.to_vec(), kind, force: context.force() };
+    context.call(|session| session.delete_resources(&request))
 }
 
 fn run_group(context: &mut Context, words: &[String]) -> Cli {
@@ -454,7 +434,7 @@ fn group_add(context: &mut Context, words: &[String]) -> Cli {
     };
     let wait = context.wait()?;
     context.change(|env| group::add(env, id, &place, resources))?;
-    live_move::wait_and_tell(context, wait, id)
+    context.wait_and_locate(wait, id)
 }
 
 fn ungroup(context: &mut Context, words: &[String], command: &'static str) -> Cli {
@@ -481,7 +461,7 @@ pub(crate) fn enable_resources(context: &mut Context, words: &[String], stonith:
     if wait.is_none() {
         return Ok(());
     }
-    words.iter().try_for_each(|id| live_move::tell(context, id, true))
+    words.iter().try_for_each(|id| context.expect_active(id, true))
 }
 
 /// Disables resources, or fence devices.
@@ -524,7 +504,7 @@ pub(crate) fn disable_resources(context: &mut Context, words: &[String], stonith
     if wait.is_none() {
         return Ok(());
     }
-    words.iter().try_for_each(|id| live_move::tell(context, id, false))
+    words.iter().try_for_each(|id| context.expect_active(id, false))
 }
 
 fn safe_disable(context: &mut Context, words: &[String]) -> Cli {
@@ -580,7 +560,7 @@ pub(crate) fn update_resource(context: &mut Context, words: &[String], stonith: 
     crate::director::check_update(context, id, &request.parameters)?;
     context.change(|env| update::update(env, &request))?;
     node_address::warn_of(context, id, &request.parameters)?;
-    live_move::wait_and_tell(context, wait, id)
+    context.wait_and_locate(wait, id)
 }
 
 /// Changes meta attributes.
@@ -595,7 +575,7 @@ pub(crate) fn meta(context: &mut Context, words: &[String], stonith: bool) -> Cl
     let pairs = words::pairs(rest)?;
     let force = context.force();
     context.change(|env| update::meta(env, id, &pairs, force))?;
-    live_move::wait_and_tell(context, wait, id)
+    context.wait_and_locate(wait, id)
 }
 
 /// Adds and deletes operations.

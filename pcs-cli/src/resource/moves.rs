@@ -1,5 +1,6 @@
 //! `pcs resource ban`, `move`, `move-with-constraint` and `clear`.
 
+use admin::resource::{Location, MoveRequest};
 use jiff::{SpanRelativeTo, Timestamp};
 use model::calendar::{Duration, Moment};
 use pcs::resource::ban::{self, Request};
@@ -49,8 +50,8 @@ fn constrain(
     let bad_lifetime = lifetime.filter(|_| until.is_none()).map(written);
     let promoted = context.has("--promoted");
     let active = if parsed.node.is_none() {
-        let cib = context.with_histories_of(&[id.to_owned()])?;
-        super::live_move::places(&cib, id, None, promoted)
+        let cib = context.call(|session| session.cib_with_histories(&[id.to_owned()]))?;
+        Location::of(&cib, id).into_sources(None, promoted)
     } else {
         Vec::new()
     };
@@ -64,7 +65,7 @@ fn constrain(
         };
         constrain(env, &request, &active)
     })?;
-    super::live_move::wait_and_tell(context, wait, id)
+    context.wait_and_locate(wait, id)
 }
 
 /// Runs `pcs resource ban ID [NODE]`.
@@ -91,7 +92,21 @@ pub(crate) fn move_resource(context: &mut Context, words: &[String]) -> Cli {
             "Option 'lifetime' belongs to 'pcs resource move-with-constraint'; 'pcs resource move' takes its constraint away again",
         );
     }
-    super::live_move::run(context, id, parsed.node.as_deref())
+    let request = MoveRequest {
+        resource: id.clone(),
+        node: parsed.node,
+        promoted: context.has("--promoted"),
+        timeout: context.wait_timeout()?,
+    };
+    let outcome = context.call(|session| session.move_resource(&request))?;
+    if !outcome.stayed {
+        context.warn(&format!(
+            "resource '{id}' did not stay where it was moved to: without the constraint another node has a higher \
+             score (a resource-stickiness above 0 keeps it)"
+        ));
+    }
+    context.progress(&outcome.location.to_string());
+    Ok(())
 }
 
 /// Runs `pcs resource clear ID [NODE]`.
@@ -109,7 +124,7 @@ pub(crate) fn clear(context: &mut Context, words: &[String]) -> Cli {
     let promoted = context.has("--promoted");
     context
         .change(|env| ban::clear(env, id, parsed.node.as_deref(), promoted, expired.as_deref()))?;
-    super::live_move::wait_and_tell(context, wait, id)
+    context.wait_and_locate(wait, id)
 }
 
 /// Returns a duration with its `P`, which may be left out: `1D` is a day, `5M` are five months, `1H` is an hour.

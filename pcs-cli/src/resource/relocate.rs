@@ -2,11 +2,10 @@
 
 use cib::Element;
 use pcs::resource::relocate::{self, Preference};
-use status::clock;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
-use crate::plan::Planning;
+use admin::plan::DryRun;
 
 /// Runs `pcs resource relocate show | dry-run | run | clear`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -23,8 +22,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         }
         ("dry-run", resources) => {
             context.supports(&["--output-format"])?;
-            if context.planning.is_none() {
-                context.planning = Some(Planning::default());
+            if !context.is_plan() {
+                context.session.replace_dry_run(Some(DryRun::default()));
             }
             move_all(context, resources)
         }
@@ -67,9 +66,7 @@ fn refuse_missing(context: &mut Context, resources: &[String]) -> Cli {
 
 fn preferences(context: &mut Context, resources: &[String]) -> Cli<Vec<Preference>> {
     refuse_missing(context, resources)?;
-    let cib = crate::plan::current(context.cib()?)?;
-    let (now, options) = clock::scheduler();
-    Ok(relocate::preferences(&cib, resources, now, &options))
+    context.call(|session| session.preferences(resources))
 }
 
 fn show(context: &mut Context) -> Cli {
@@ -126,43 +123,10 @@ fn tell_moves(context: &mut Context, resources: &[String]) -> Cli {
 
 /// Moves resources with constraints that go again when it is done.
 fn move_all(context: &mut Context, resources: &[String]) -> Cli {
-    let patience = context.wait_quietly()?.unwrap_or(0);
-    let wanted = preferences(context, resources)?;
-    let moving: Vec<Preference> = wanted.into_iter().filter(Preference::is_elsewhere).collect();
-    if moving.is_empty() {
-        if let Some(planning) = &mut context.planning {
-            planning.touched = true;
-        }
+    let timeout = context.wait_timeout()?;
+    refuse_missing(context, resources)?;
+    if context.call(|session| session.relocate(resources, timeout))?.is_empty() {
         context.progress("Nothing to relocate: every resource is on its optimal node");
-        return Ok(());
     }
-    for preference in &moving {
-        context.progress(&format!(
-            "Relocating {} to {}",
-            preference.resource,
-            preference.optimal.as_deref().unwrap_or_default()
-        ));
-    }
-    let _held = context.held_back("the constraints that move resources are removed".to_owned());
-    change(context, |cib| relocate::constrain(cib, &moving))?;
-    context.progress("Waiting for the cluster to apply configuration changes...");
-    let moved = context.wait_until_done(Some(patience));
-    // whatever became of the move, nothing of it must stay in the configuration
-    change(context, relocate::clear)?;
-    moved?;
-    context.progress("Waiting for the cluster to apply configuration changes...");
-    context.wait_until_done(Some(patience))?;
-    let left = preferences(context, resources)?;
-    let left: Vec<&str> = left
-        .iter()
-        .filter(|preference| preference.is_elsewhere())
-        .map(|preference| preference.resource.as_str())
-        .collect();
-    if left.is_empty() || context.is_plan() {
-        return Ok(());
-    }
-    fail(format!(
-        "not on their optimal nodes: {}; 'pcs resource explain' says why",
-        pcs::text::quoted(left)
-    ))
+    Ok(())
 }

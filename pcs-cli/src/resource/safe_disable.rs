@@ -3,7 +3,7 @@
 use pcs::resource::{enable, safe};
 
 use crate::context::{Cli, Context, fail, print_error};
-use crate::plan;
+use admin::plan::{self, Teardown};
 
 /// Disables resources when nothing else is affected, or only shows what would be.
 pub(crate) fn disable(context: &mut Context, words: &[String]) -> Cli {
@@ -22,9 +22,10 @@ pub(crate) fn disable(context: &mut Context, words: &[String]) -> Cli {
         enable::disable(env, words, true)?;
         Ok(disabled)
     })?;
-    let before = crate::plan::current(before)?;
-    let after = crate::plan::current(after)?;
-    let stage = plan::stage(&before, &after, simulate);
+    let before = context.upgraded(before)?;
+    let after = context.upgraded(after)?;
+    let teardown = if simulate { Teardown::ProcessExit } else { Teardown::Free };
+    let stage = plan::compare(&before, &after, teardown);
     let strict = !context.has("--no-strict");
     let affected = safe::affected(&after, &disabled, &stage, strict);
     if simulate {

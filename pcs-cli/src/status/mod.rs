@@ -80,7 +80,7 @@ fn wait(context: &mut Context, words: &[String]) -> Cli {
         },
         _ => return Err(Failure::Usage { area: AREA, command: "wait" }),
     };
-    context.wait_until_done(Some(seconds))?;
+    context.wait_until_done(Some(crate::context::wait_timeout(seconds)))?;
     if context.is_plan() {
         return Ok(());
     }
@@ -110,7 +110,7 @@ pub(crate) fn look(context: &mut Context) -> Cli<Sight> {
     let mut sight = look_at(context, document)?;
     if !is_whole && sight.info.as_ref().is_some_and(|info| is_stopped_by_nodes(&sight.seen, info)) {
         // the plan that tells what waits for them is made from all
-        sight.cib = crate::plan::current(context.cib()?)?;
+        sight.cib = context.cib().and_then(|cib| context.upgraded(cib))?;
     }
     Ok(sight)
 }
@@ -120,7 +120,7 @@ fn look_at(context: &mut Context, cib: Element) -> Cli<Sight> {
     // what the state was made from is left to the end of the process, where that is soon
     let options = pengine::Options { is_last: !context.has("--watch"), ..options };
     // a saved document may be of an old schema
-    let cib = crate::plan::current(cib)?;
+    let cib = context.upgraded(cib)?;
     let mut seen = Seen::of(&cib, now, &options);
     let info = if context.is_live() {
         let info =

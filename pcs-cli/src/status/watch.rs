@@ -54,7 +54,7 @@ pub(crate) fn run(
                 Failure::Text(text) => context.print(&format!("Error: {text}")),
                 other => return Err(other),
             }
-            context.disconnect();
+            context.session.disconnect();
         }
         let mut text = std::mem::take(&mut context.stdout);
         let terminal = terminal::size();

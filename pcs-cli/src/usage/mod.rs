@@ -46,13 +46,14 @@ pub(crate) fn commands() -> impl Iterator<Item = &'static Row> {
 }
 
 /// Options every command takes.
-pub(crate) const GLOBAL: [(&str, &str); 9] = [
+pub(crate) const GLOBAL: [(&str, &str); 10] = [
     ("-f", "Work on a file instead of the running cluster"),
     ("--corosync_conf", "Work on a corosync.conf instead of the cluster's own"),
     ("--debug", "Tell more"),
     ("--force", "Override what can be overridden"),
     ("--help", "Show usage"),
     ("--hints", "Tell what may help, 'always' or 'never'; else only on a terminal"),
+    ("--if-version", "Change the configuration only if it has the version that --plan named"),
     ("--plan", "Say what a change would do, and do nothing"),
     ("--request-timeout", "Give other hosts this many seconds to answer"),
     ("--version", "Print the version"),

@@ -141,7 +141,7 @@ fn keep_off(env: &mut Environment<'_>, request: &Request<'_>, active: &[String])
         }
     };
     let id = format!("cli-ban-{}-on-{node}", request.resource);
-    put(env, &RuleNames::of_ban(&id), request, &node, "-INFINITY");
+    put(env, request.ban_constraint(&node));
     tell_end(env, request);
     env.warn(Message::BanCreated {
         id,
@@ -163,7 +163,7 @@ pub fn prefer(env: &mut Environment<'_>, request: &Request<'_>, active: &[String
     };
     // an older ban of that node would win
     remove(env, request.resource, Some(node), true);
-    put(env, &RuleNames::of_preference(request.resource), request, node, "INFINITY");
+    put(env, request.preference_constraint(node));
     tell_end(env, request);
     if request.until.is_none() {
         env.warn(Message::MoveConstraintCreated { resource: request.resource.into() });
@@ -199,13 +199,20 @@ impl RuleNames {
     }
 }
 
-fn put(
-    env: &mut Environment<'_>,
-    names: &RuleNames,
-    request: &Request<'_>,
-    node: &str,
-    score: &str,
-) {
+impl Request<'_> {
+    /// Returns the constraint that bans the resource from `node`.
+    pub fn ban_constraint(&self, node: &str) -> Element {
+        let id = format!("cli-ban-{}-on-{node}", self.resource);
+        constraint(&RuleNames::of_ban(&id), self, node, "-INFINITY")
+    }
+
+    /// Returns the constraint that moves the resource to `node`.
+    pub fn preference_constraint(&self, node: &str) -> Element {
+        constraint(&RuleNames::of_preference(self.resource), self, node, "INFINITY")
+    }
+}
+
+fn constraint(names: &RuleNames, request: &Request<'_>, node: &str, score: &str) -> Element {
     let role = if request.promoted { "Promoted" } else { "Started" };
     let mut constraint = Element::new("rsc_location")
         .with("id", names.constraint.as_str())
@@ -238,20 +245,29 @@ fn put(
             constraint.push(rule);
         }
     }
+    constraint
+}
+
+/// Adds a constraint, replacing an earlier one with the same id.
+fn put(env: &mut Environment<'_>, constraint: Element) {
     let constraints = env.section("constraints");
-    constraints.retain_children(|c| c.id() != Some(&names.constraint));
+    constraints.retain_children(|c| c.id() != constraint.id());
     constraints.push(constraint);
 }
 
-/// Returns the node a constraint of ours is about.
-fn node_of(constraint: &Element) -> Option<&str> {
+/// Returns the node that the constraint of a ban or a move applies to.
+pub fn node_of(constraint: &Element) -> Option<&str> {
     constraint.get("node").or_else(|| {
-        constraint
-            .child("rule")?
-            .children_named("expression")
-            .find(|e| e.get("attribute") == Some("#uname"))?
-            .get("value")
+        constraint.descendants().find(|e| e.get("attribute") == Some("#uname"))?.get("value")
     })
+}
+
+/// Returns `true` if the lifetime of a ban or a move ended before `now`, a UTC time in ISO 8601.
+pub fn is_expired(constraint: &Element, now: &str) -> bool {
+    constraint
+        .descendants()
+        .filter(|e| e.name() == "date_expression" && e.get("operation") == Some("lt"))
+        .any(|e| e.get("end").is_some_and(|end| end < now))
 }
 
 /// Removes constraints, and returns their ids.
@@ -313,18 +329,12 @@ pub fn clear(
         tell_cleared(env, gone);
         return Ok(());
     };
-    let over = |c: &Element| {
-        c.child("rule")
-            .and_then(|rule| rule.child("date_expression"))
-            .and_then(|date| date.get("end"))
-            .is_some_and(|end| end < now)
-    };
     let gone = remove_constraints(env, |c| {
         let id = c.id().unwrap_or_default();
         let ours = (id.starts_with("cli-ban-") || id.starts_with("cli-prefer-"))
             && c.get("rsc") == Some(resource)
             && node.is_none_or(|node| node_of(c) == Some(node));
-        ours && over(c)
+        ours && is_expired(c, now)
     });
     tell_cleared(env, gone);
     Ok(())

@@ -15,7 +15,7 @@ use pcs::metadata::{
 
 /// Where metadata comes from.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Agents {
+pub struct Agents {
     crm_resource: Option<PathBuf>,
     crm_attribute: Option<PathBuf>,
     fenced: Option<PathBuf>,
@@ -97,7 +97,7 @@ fn asked_validation(
 
 impl Agents {
     /// Looks at the environment for stand-ins.
-    pub(crate) fn from_environment() -> Self {
+    pub fn from_environment() -> Self {
         Self {
             crm_resource: setting("crm_resource"),
             crm_attribute: setting("crm_attribute"),
@@ -108,7 +108,7 @@ impl Agents {
     }
 
     /// Returns a source for many commands: it reads the metadata of each agent once, and has no agent check parameters.
-    pub(crate) fn for_batch(&self) -> Self {
+    pub fn for_batch(&self) -> Self {
         Self { batch: Some(Arc::default()), ..self.clone() }
     }
 
@@ -117,7 +117,7 @@ impl Agents {
     }
 
     /// Counts how often a batch has asked for an agent without metadata.
-    pub(crate) fn failed_lookups(&self) -> usize {
+    pub fn failed_lookups(&self) -> usize {
         self.batch().map_or(0, |batch| batch.failed_lookups)
     }
 
@@ -125,7 +125,7 @@ impl Agents {
         let full = name.to_string();
         let text = match &self.crm_resource {
             Some(program) => output(program, &["--show-metadata", &full]),
-            None => client::agent_files::metadata(name),
+            None => crate::agent_files::metadata(name),
         };
         let text = text.map_err(|reason| NoMetadata { reason })?;
         let mut metadata = AgentMetadata::parse(&text, name)?;
@@ -151,15 +151,15 @@ impl AgentSource for Agents {
     }
 
     fn standards(&self) -> Vec<String> {
-        self.listed(&["--list-standards"]).unwrap_or_else(client::agent_files::standards)
+        self.listed(&["--list-standards"]).unwrap_or_else(crate::agent_files::standards)
     }
 
     fn providers(&self) -> Vec<String> {
-        self.listed(&["--list-ocf-providers"]).unwrap_or_else(client::agent_files::providers)
+        self.listed(&["--list-ocf-providers"]).unwrap_or_else(crate::agent_files::providers)
     }
 
     fn agents(&self, place: &str) -> Vec<String> {
-        self.listed(&["--list-agents", place]).unwrap_or_else(|| client::agent_files::agents(place))
+        self.listed(&["--list-agents", place]).unwrap_or_else(|| crate::agent_files::agents(place))
     }
 
     fn options(&self, class: OptionClass) -> Vec<Parameter> {
@@ -187,7 +187,7 @@ impl AgentSource for Agents {
         let stand_in = if name.is_stonith() { &self.stonith_admin } else { &self.crm_resource };
         match stand_in {
             Some(program) => asked_validation(program, name, parameters),
-            None => client::agent_files::validate(name, parameters),
+            None => crate::agent_files::validate(name, parameters),
         }
     }
 }

@@ -1,16 +1,13 @@
 //! Plans as text.
 
-use cib::Element;
 use pcs::plan::{Consequence, ElementChange, Fate, Stage};
 use pcs::plan_time::Timing;
-use pengine::status::ResourceStatus;
-use status::clock;
 
 /// More changes of the configuration than these are counted, not listed.
 const CHANGES_MAX: usize = 20;
 
 /// Writes a plan, a line each.
-pub(crate) fn lines(stages: &[Stage]) -> Vec<String> {
+pub fn lines(stages: &[Stage]) -> Vec<String> {
     if stages.is_empty() {
         return vec!["Nothing to do: the configuration is as asked already".to_owned()];
     }
@@ -55,7 +52,7 @@ fn of(stage: &Stage) -> Vec<String> {
 }
 
 /// Writes changes of the configuration.
-pub(crate) fn configuration(changes: &[ElementChange]) -> Vec<String> {
+pub fn configuration(changes: &[ElementChange]) -> Vec<String> {
     let mut lines: Vec<String> = changes
         .iter()
         .take(CHANGES_MAX)
@@ -111,42 +108,8 @@ fn time(timing: &Timing) -> String {
     }
 }
 
-/// How many actions that are under way are named; the rest is counted.
-const UNDER_WAY_MAX: usize = 4;
-
-/// Says what the cluster still has to do; none when that is nothing.
-pub(crate) fn under_way(cib: &Element) -> Option<String> {
-    let (now, options) = clock::scheduler();
-    let mut names = Vec::new();
-    pending(&pengine::status::read(cib, now, &options).resources, &mut names);
-    let actions = pengine::schedule(cib, now, &options).report.actions;
-    names.extend(actions.iter().map(|action| match action.details.as_str() {
-        "" => format!("{} {}", action.verb, action.subject),
-        details => format!("{} {} ({details})", action.verb, action.subject),
-    }));
-    if names.is_empty() {
-        return None;
-    }
-    let more = match names.len().saturating_sub(UNDER_WAY_MAX) {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
-    names.truncate(UNDER_WAY_MAX);
-    Some(format!("Waiting for: {}{more}", names.join(", ")))
-}
-
-/// Operations that have begun.
-fn pending(resources: &[ResourceStatus], names: &mut Vec<String>) {
-    for resource in resources {
-        if let Some(what) = &resource.pending {
-            names.push(format!("{} of {}", what.to_lowercase(), resource.id));
-        }
-        pending(&resource.children, names);
-    }
-}
-
 /// Writes a time for people: `340 ms`, `2.4 s`, `1 min 20 s`.
-pub(crate) fn seconds(ms: u64) -> String {
+fn seconds(ms: u64) -> String {
     match ms {
         0..1_000 => format!("{ms} ms"),
         1_000..60_000 => format!("{}.{} s", ms / 1_000, ms % 1_000 / 100),

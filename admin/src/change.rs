@@ -1,0 +1,173 @@
+//! Changes of the configuration, and their retry after a concurrent change.
+
+use std::time::Duration;
+
+use cib::Element;
+use cib::edit::Request;
+use client::cib_source::{self, SourceError};
+use model::ExitCode;
+use pcs::Environment;
+use pcs::without_quorum::Decision;
+use wire::tools::action::{Decide, Kind, decide};
+
+use crate::{ConfigVersion, Error, Progress, Result, Session, Source};
+
+/// The number of times that a change is merged with a concurrent one and sent again.
+const ATTEMPTS_MAX: usize = 50;
+
+/// The pauses while a change that the DC has committed is on its way to this node. A large change
+/// takes seconds on a busy node.
+const CATCH_UP_PAUSES_MS: [u64; 10] = [20, 40, 80, 160, 320, 640, 1_280, 2_560, 5_120, 10_240];
+
+impl Session {
+    /// Runs an edit from the `pcs` crate on the configuration, and commits the result.
+    ///
+    /// # Errors
+    /// Returns [`Error::Rejected`] if the edit fails, and the errors of [`Self::commit`].
+    pub fn change<T>(
+        &mut self,
+        edit: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
+    ) -> Result<T> {
+        let before = self.configuration()?;
+        let (after, value) = self.evaluate(before.clone(), |env| {
+            let value = edit(env)?;
+            if env.cib != before {
+                env.fit_schema();
+            }
+            Ok(value)
+        })?;
+        self.commit(&before, &after)?;
+        Ok(value)
+    }
+
+    /// Runs a function from the `pcs` crate on `cib`, and returns the resulting CIB without
+    /// committing it. The observer receives the warnings.
+    pub fn evaluate<T>(
+        &self,
+        cib: Element,
+        run: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
+    ) -> Result<(Element, T)> {
+        let mut env = Environment::new(cib, &self.host().agents, self.is_live());
+        match run(&mut env) {
+            Ok(value) => {
+                env.reports.into_iter().for_each(|report| self.warn(Progress::Report(report)));
+                Ok((env.cib, value))
+            }
+            Err(cause) => Err(Error::Rejected { reports: env.reports, cause }),
+        }
+    }
+
+    /// Applies the difference between two CIBs to the session's source.
+    ///
+    /// If the running cluster has changed since `before` was read, the difference is merged with
+    /// that change.
+    ///
+    /// # Errors
+    /// Returns [`Error::Conflict`] if both changes touch the same element, and
+    /// [`Error::VersionMismatch`] after [`Self::require_version`] if there was any other change.
+    pub fn commit(&mut self, before: &Element, after: &Element) -> Result {
+        self.invalidate_cache();
+        self.check_version(before)?;
+        // The DC validates a change of the running cluster against the schema.
+        let checks_schema = !self.is_live() || self.is_dry_run();
+        if before != after {
+            let found = violations(after, checks_schema);
+            if !found.is_empty() && violations(before, checks_schema).is_empty() {
+                return Err(Error::Invalid { violations: found });
+            }
+        }
+        if let Some(dry_run) = self.dry_run() {
+            dry_run.record_change(before, after);
+            return Ok(());
+        }
+        if before != after {
+            match self.source() {
+                Source::File(path) => {
+                    let mut next = after.clone();
+                    next.set("epoch", (ConfigVersion::of(after).epoch + 1).to_string());
+                    next.set("num_updates", "0");
+                    cib_source::write(path, &next).map_err(Error::File)?;
+                }
+                Source::Cluster => {
+                    self.commit_to_cluster(before.clone(), after.clone())?;
+                    self.invalidate_cache();
+                    self.warn_of_management_change(before, after);
+                }
+            }
+        }
+        self.require_version(None);
+        Ok(())
+    }
+
+    fn check_version(&self, cib: &Element) -> Result {
+        let actual = ConfigVersion::of(cib);
+        match self.required_version() {
+            Some(required) if required != actual => {
+                Err(Error::VersionMismatch { required, actual })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn commit_to_cluster(&mut self, mut before: Element, mut after: Element) -> Result {
+        for _ in 0..ATTEMPTS_MAX {
+            let base = ConfigVersion::of(&before);
+            let patch = Request::Patch(cib::patch::diff_unversioned(&before, &after));
+            let Err(error) = self.cluster()?.change_from(&patch, base.to_string()) else {
+                return Ok(());
+            };
+            match error.code() {
+                ExitCode::Old => {}
+                ExitCode::Config => return Err(Error::Invalid { violations: vec![error.chain()] }),
+                ExitCode::Unsafe => return Err(Error::Unsafe(error)),
+                ExitCode::Quorum | ExitCode::NoDc => {
+                    return match pcs::without_quorum::decisions(&before, &after) {
+                        Some(decisions) if self.is_forced() => self.apply_without_quorum(decisions),
+                        Some(_) => Err(Error::NoQuorum(error)),
+                        None => Err(Error::Commit(error)),
+                    };
+                }
+                _ => return Err(Error::Commit(error)),
+            }
+            let current = self.cib_newer_than(base)?;
+            self.check_version(&current)?;
+            after = pcs::merge::onto(&before, &after, &current)
+                .map_err(|ids| Error::Conflict { ids })?;
+            before = current;
+        }
+        Err(Error::Contention)
+    }
+
+    /// Reads the CIB, after waiting a limited time for this node to receive a newer version.
+    fn cib_newer_than(&mut self, version: ConfigVersion) -> Result<Element> {
+        let mut cib = self.cib()?;
+        for pause in CATCH_UP_PAUSES_MS {
+            if ConfigVersion::of(&cib) != version {
+                break;
+            }
+            self.cluster()?.pause(Duration::from_millis(pause));
+            cib = self.cib()?;
+        }
+        Ok(cib)
+    }
+
+    /// Sets standby or maintenance on the nodes of this partition, which cannot commit a change.
+    fn apply_without_quorum(&mut self, decisions: Vec<Decision>) -> Result {
+        let to_wire = |Decision { node, name, value }| decide::Decision { node, name, value };
+        let request = Decide { decisions: decisions.into_iter().map(to_wire).collect() };
+        let outcome = self.cluster()?.act(Kind::Decide(request))?;
+        match ExitCode::from_code(outcome.code) {
+            ExitCode::Ok => {
+                self.warn(Progress::AppliedWithoutQuorum { notice: outcome.message });
+                Ok(())
+            }
+            code => Err(Error::Commit(SourceError::Cluster { code, message: outcome.message })),
+        }
+    }
+}
+
+fn violations(cib: &Element, checks_schema: bool) -> Vec<String> {
+    let findings = if checks_schema { cib::validate::errors(cib) } else { Vec::new() };
+    let schema = findings.iter().map(cib::validate::Finding::what);
+    schema.chain(pcs::verify::obsolete_properties(cib)).collect()
+}

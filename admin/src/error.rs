@@ -1,0 +1,120 @@
+//! The errors of a session.
+
+use std::io;
+use std::path::PathBuf;
+
+use client::cib_source::SourceError;
+use client::hosts::{reason, start_advice};
+use client::live::LiveError;
+use model::ExitCode;
+use pcs::text::quoted;
+use pcs::{Failed, Report};
+
+use crate::ConfigVersion;
+use crate::resource::ResourceError;
+
+pub type Result<T = (), E = Error> = std::result::Result<T, E>;
+
+/// An error of a session. Its text is the message that `pcs` prints.
+#[derive(Debug, thiserror::Error)]
+#[expect(clippy::error_impl_error, reason = "callers name it `admin::Error`, as in `io::Error`")]
+pub enum Error {
+    #[error("cluster is not currently running on this node; {}", start_advice(*is_set_up))]
+    NotRunning {
+        /// `true` if this host has a corosync.conf.
+        is_set_up: bool,
+    },
+    /// A request to the node daemon failed.
+    #[error(transparent)]
+    Daemon(#[from] LiveError),
+    /// The CIB cannot be read from the cluster, or a file holds only a part of a CIB.
+    #[error("unable to get cib: {}", .0.chain())]
+    Read(SourceError),
+    #[error("invalid cib: {}", .0.chain())]
+    NotXml(SourceError),
+    /// The CIB file cannot be read or written.
+    #[error("{}", .0.chain())]
+    File(SourceError),
+    #[error(
+        "Unable to write to file: '{0}': '[Errno {1}] {2}: '{0}''",
+        path.display(),
+        source.raw_os_error().unwrap_or_default(),
+        reason(source)
+    )]
+    CreateFile { path: PathBuf, source: io::Error },
+    #[error("the configuration cannot be upgraded to the current schema: {0}")]
+    Upgrade(cib::upgrade::UpgradeError),
+    /// The request is not valid for this configuration. Nothing was changed.
+    #[error("{}", rejection_text(reports, cause))]
+    Rejected { reports: Vec<Report>, cause: Failed },
+    /// The changed configuration would violate the schema. Nothing was changed.
+    #[error(
+        "Unable to update cib\n{}\nCall failed: Update does not conform to the configured schema\n",
+        violations.join("\n")
+    )]
+    Invalid { violations: Vec<String> },
+    /// The cluster refused the change, or the outcome is unknown. The exit code tells which.
+    #[error("Unable to update cib\n{}", .0.chain())]
+    Commit(SourceError),
+    /// The change would end a move from Pacemaker, and would disturb running resources.
+    #[error("{}", .0.chain())]
+    Unsafe(SourceError),
+    /// The change could apply to the nodes of this partition, but only a forced session does that.
+    #[error("Unable to update cib\n{}, use --force to have it hold on the nodes that are here", .0.chain())]
+    NoQuorum(SourceError),
+    /// Another client changed the same elements at the same time. Nothing was changed.
+    #[error(
+        "Unable to update cib\nSomebody else changed {} at the same time; nothing of this command was done, look at it and try again",
+        quoted(ids)
+    )]
+    Conflict { ids: Vec<String> },
+    /// Other clients were faster in every attempt. Nothing was changed.
+    #[error(
+        "Unable to update cib\nThe configuration is being changed all the time; nothing of this command was done, try again"
+    )]
+    Contention,
+    /// The configuration does not have the version that the caller required. Nothing was changed.
+    #[error(
+        "the configuration has version {actual}, not {required}, so nothing was changed; make a new plan"
+    )]
+    VersionMismatch { required: ConfigVersion, actual: ConfigVersion },
+    /// The cluster was still busy at the end of a wait.
+    #[error("waiting timeout")]
+    Timeout,
+    #[error("this command changes nothing, so there is no plan to show")]
+    NothingToPlan,
+    #[error("the plan cannot be simulated: {0}")]
+    Simulation(crmd::core::graph::GraphError),
+    #[error(transparent)]
+    Resource(#[from] ResourceError),
+}
+
+impl Error {
+    /// Returns the exit status that Pacemaker's tools use for this kind of error.
+    pub fn exit_code(&self) -> ExitCode {
+        match self {
+            Self::NotRunning { .. } => ExitCode::Disconnect,
+            Self::Daemon(error) => error.code(),
+            Self::Read(error)
+            | Self::NotXml(error)
+            | Self::File(error)
+            | Self::Commit(error)
+            | Self::Unsafe(error)
+            | Self::NoQuorum(error) => error.code(),
+            Self::Invalid { .. } | Self::Upgrade(_) => ExitCode::Config,
+            Self::Conflict { .. } | Self::Contention | Self::VersionMismatch { .. } => {
+                ExitCode::Old
+            }
+            Self::Timeout => ExitCode::Timeout,
+            _ => ExitCode::Error,
+        }
+    }
+}
+
+fn rejection_text(reports: &[Report], cause: &Failed) -> String {
+    let last = match cause {
+        Failed::Because(report) => Some(&**report),
+        Failed::Reported | Failed::Said => None,
+    };
+    reports.iter().chain(last).map(Report::text).collect::<Vec<_>>().join("\n")
+}

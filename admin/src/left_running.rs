@@ -1,0 +1,65 @@
+//! Warnings about unmanaged resources that keep running on a node on which the cluster is stopped.
+
+use std::sync::mpsc;
+use std::time::Duration;
+
+use cib::Element;
+use client::cib_source::Cluster;
+use pengine::status::Status;
+
+use crate::{Progress, Session};
+
+/// The options that stop the cluster from managing a resource.
+const OPTIONS: [&str; 3] = ["maintenance-mode", "maintenance", "is-managed"];
+
+const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
+
+impl Session {
+    /// Warns if stopping the cluster on `nodes` leaves resources running. An empty list means this node.
+    pub fn warn_before_stop(&mut self, nodes: &[&str]) {
+        let Some(status) = self.status_if_responsive() else { return };
+        let local = nodes.is_empty().then(|| self.local_node().ok()).flatten();
+        for node in nodes.iter().copied().chain(local.as_deref()) {
+            if let Some(warning) = status::left_running::before_stop(&status, node) {
+                self.warn(Progress::LeftRunning { warning });
+            }
+        }
+        // The node daemon is about to exit.
+        self.disconnect();
+    }
+
+    /// Warns of resources on stopped nodes if a change begins or ends maintenance or management.
+    pub(crate) fn warn_of_management_change(&self, before: &Element, after: &Element) {
+        if settings(before).eq(settings(after)) {
+            return;
+        }
+        for warning in self.status_if_responsive().iter().flat_map(status::left_running::warnings) {
+            self.warn(Progress::LeftRunning { warning });
+        }
+    }
+
+    /// Reads the state of the running cluster, if the node daemon responds in time.
+    ///
+    /// A missing warning is no reason to fail, and a node whose daemon hangs must still be stopped.
+    fn status_if_responsive(&self) -> Option<Status> {
+        let (sender, receiver) = mpsc::channel();
+        let endpoint = self.host().endpoint.clone();
+        std::thread::spawn(move || {
+            let cib = endpoint.connect().ok().and_then(|mut cluster| cluster.query(None).ok());
+            // The receiver may have timed out.
+            let _sent = sender.send(cib);
+        });
+        let cib = receiver.recv_timeout(STATUS_TIMEOUT).ok()??;
+        if cib::move_over::Mark::of(&cib).is_some() {
+            // A move between Pacemaker and Systole leaves the resources running on purpose.
+            return None;
+        }
+        let (now, options) = status::clock::scheduler();
+        Some(pengine::status::read(&cib, now, &options))
+    }
+}
+
+fn settings(cib: &Element) -> impl Iterator<Item = &Element> {
+    let all = cib.child("configuration").into_iter().flat_map(Element::descendants);
+    all.filter(|pair| pair.get("name").is_some_and(|name| OPTIONS.contains(&name)))
+}

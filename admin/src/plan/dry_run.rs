@@ -1,0 +1,141 @@
+//! The state of a dry run: a copy of the CIB, and the steps that have been planned on it.
+
+use std::panic::resume_unwind;
+
+use cib::Element;
+use crmd::core::graph::TransitionGraph;
+use crmd::simulation;
+use pcs::plan::{self, Outlook, Stage};
+use status::clock;
+
+use crate::{ConfigVersion, Error, Result};
+
+/// The stack size of the second scheduler thread, which is that of a main thread.
+const STACK_BYTES: usize = 8 << 20;
+
+/// A dry run in progress.
+///
+/// All reads and changes of the session use a copy of the CIB. A wait simulates the cluster's
+/// actions on that copy, so the next step sees the state that it would see in a real run.
+#[derive(Debug, Default)]
+pub struct DryRun {
+    /// The copy, or `None` before the first read.
+    cib: Option<Element>,
+    /// The version of the CIB that was copied.
+    base_version: Option<ConfigVersion>,
+    /// The CIB before the first change of the current step.
+    step_start: Option<Element>,
+    steps: Vec<Stage>,
+    host_steps: Vec<String>,
+    /// Warnings for the current step, in addition to those of the scheduler.
+    warnings: Vec<String>,
+    has_request: bool,
+}
+
+impl DryRun {
+    /// Begins a dry run on the given CIB instead of the session's source.
+    pub fn on(cib: Element) -> Self {
+        Self { base_version: Some(ConfigVersion::of(&cib)), cib: Some(cib), ..Self::default() }
+    }
+
+    /// Returns the copy of the CIB with all changes so far, or `None` before the first read.
+    pub fn cib(&self) -> Option<&Element> {
+        self.cib.as_ref()
+    }
+
+    pub(crate) fn start_from(&mut self, cib: Element) {
+        self.base_version = Some(ConfigVersion::of(&cib));
+        self.cib = Some(cib);
+    }
+
+    pub(super) fn base_version(&self) -> Option<ConfigVersion> {
+        self.base_version
+    }
+
+    /// Records a change of the configuration or of the status section.
+    pub fn record_change(&mut self, before: &Element, after: &Element) {
+        self.has_request = true;
+        if before != after {
+            self.step_start.get_or_insert_with(|| before.clone());
+            self.cib = Some(after.clone());
+        }
+    }
+
+    /// Records steps on hosts, such as writing corosync.conf. An empty list means "nothing to do".
+    pub fn record_host_steps(&mut self, steps: Vec<String>) {
+        self.has_request = true;
+        self.host_steps.extend(steps);
+    }
+
+    /// Adds a warning to the current step.
+    pub fn warn(&mut self, warning: String) {
+        self.warnings.push(warning);
+    }
+
+    /// Ends the current step, and applies the cluster's actions to the status section of the copy.
+    pub(crate) fn simulate(&mut self) -> Result {
+        let Some(mut cib) = self.end_step(Teardown::Free)? else { return Ok(()) };
+        let Some(step) = self.steps.last() else { return Ok(()) };
+        let graph = TransitionGraph::from_xml(&step.graph).map_err(Error::Simulation)?;
+        let (now, options) = clock::scheduler();
+        let known = simulation::known(&pengine::status::read(&cib, now, &options));
+        simulation::execute(graph, &mut cib, &[], &known);
+        self.cib = Some(cib);
+        Ok(())
+    }
+
+    /// Returns the steps on the CIB and the steps on hosts.
+    pub(super) fn finish(mut self, teardown: Teardown) -> Result<(Vec<Stage>, Vec<String>)> {
+        if !self.has_request {
+            return Err(Error::NothingToPlan);
+        }
+        self.end_step(teardown)?;
+        Ok((self.steps, self.host_steps))
+    }
+
+    /// Plans the current step, and returns the CIB after its changes, or `None` if it has none.
+    fn end_step(&mut self, teardown: Teardown) -> Result<Option<Element>> {
+        let (Some(before), Some(after)) = (self.step_start.take(), self.cib.clone()) else {
+            return Ok(None);
+        };
+        let (before, after) = (upgrade(before)?, upgrade(after)?);
+        let mut step = compare(&before, &after, teardown);
+        step.warnings.splice(0..0, std::mem::take(&mut self.warnings));
+        self.steps.push(step);
+        Ok(Some(after))
+    }
+}
+
+/// The handling of the scheduler's memory after a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Teardown {
+    Free,
+    /// The caller exits next, so the scheduler saves the time that freeing takes.
+    ProcessExit,
+}
+
+/// Upgrades a CIB with a schema older than 3.0, as the cluster does before it plans.
+pub fn upgrade(cib: Element) -> Result<Element> {
+    let schema = cib.get("validate-with").unwrap_or("none");
+    let old = ["pacemaker-0", "pacemaker-1", "pacemaker-2"];
+    if !old.iter().any(|prefix| schema.starts_with(prefix)) {
+        return Ok(cib);
+    }
+    cib::upgrade::to_current(&cib).map_err(Error::Upgrade)
+}
+
+/// Compares the cluster's actions before and after a change. Both scheduler runs are concurrent.
+pub fn compare(before: &Element, after: &Element, teardown: Teardown) -> Stage {
+    let (now, options) = clock::scheduler();
+    let options = pengine::Options { is_last: teardown == Teardown::ProcessExit, ..options };
+    let unchanged = || Outlook::of(before, now, &options);
+    std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
+        let second = thread.spawn_scoped(scope, unchanged);
+        let masking = client::agent_files::masking(after);
+        plan::stage_after(before, after, now, &options, &masking, || match second {
+            Ok(second) => second.join().unwrap_or_else(|panic| resume_unwind(panic)),
+            Err(_no_thread) => unchanged(),
+        })
+    })
+}

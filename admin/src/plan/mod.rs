@@ -1,0 +1,75 @@
+//! Plans: the effects that an operation would have, found by a dry run.
+
+mod dry_run;
+pub mod text;
+
+use std::fmt;
+
+use cib::Element;
+use pcs::plan::Stage;
+use serde::Serialize;
+
+pub use dry_run::{DryRun, Teardown, compare, upgrade};
+
+use crate::{ConfigVersion, Error, Result, Session};
+
+/// The effects that an operation would have.
+#[derive(Clone, Debug, Serialize)]
+pub struct Plan {
+    /// `true` if no step would change the configuration or make the cluster act.
+    pub nothing_to_do: bool,
+    /// The version of the configuration that the plan is based on, for [`Session::require_version`].
+    /// `None` if the operation does not read the CIB.
+    pub version: Option<ConfigVersion>,
+    /// One step for each change after which the operation waits, and one for the remaining changes.
+    pub steps: Vec<Stage>,
+    /// The steps on hosts, such as writing corosync.conf.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
+}
+
+impl fmt::Display for Plan {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.hosts.is_empty() {
+            return f.write_str(&text::lines(&self.steps).join("\n"));
+        }
+        f.write_str("Plan (nothing has been changed):")?;
+        self.hosts.iter().try_for_each(|line| write!(f, "\n  {line}"))
+    }
+}
+
+impl DryRun {
+    /// Ends the dry run, and returns its plan.
+    ///
+    /// # Errors
+    /// Returns [`Error::NothingToPlan`] if the operation only read.
+    pub fn into_plan(self, teardown: Teardown) -> Result<Plan> {
+        let version = self.base_version();
+        let (steps, hosts) = self.finish(teardown)?;
+        let is_empty = |step: &Stage| step.configuration.is_empty() && step.is_quiet();
+        let nothing_to_do = hosts.is_empty() && steps.iter().all(is_empty);
+        Ok(Plan { nothing_to_do, version, steps, hosts })
+    }
+}
+
+impl Session {
+    /// Runs an operation as a dry run, and returns what it would do. Nothing is changed.
+    pub fn plan<T>(&mut self, operation: impl FnOnce(&mut Self) -> Result<T>) -> Result<Plan> {
+        let outer = self.replace_dry_run(Some(DryRun::default()));
+        let result = operation(self);
+        let dry_run = self.replace_dry_run(outer);
+        result?;
+        dry_run.ok_or(Error::NothingToPlan)?.into_plan(Teardown::Free)
+    }
+
+    /// In a dry run, applies an event such as the loss of a node to the status section of the copy.
+    pub fn simulate_event(&mut self, event: impl FnOnce(&mut Element)) -> Result {
+        let before = self.cib()?;
+        let mut after = before.clone();
+        event(&mut after);
+        if let Some(dry_run) = self.dry_run() {
+            dry_run.record_change(&before, &after);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,102 @@
+//! Deletes resources after stopping them.
+
+use pcs::Message;
+use pcs::resource::{self, delete, enable};
+use status::facts;
+
+use super::{ResourceError, target_roles};
+use crate::progress::TemporaryChange;
+use crate::{DEFAULT_WAIT_TIMEOUT, Progress, Result, Session};
+
+/// The two kinds of resources, which have separate commands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Resource,
+    FenceDevice,
+}
+
+impl Kind {
+    pub(super) fn noun(self) -> &'static str {
+        match self {
+            Self::Resource => "resource",
+            Self::FenceDevice => "stonith resource",
+        }
+    }
+
+    pub(super) fn command(self) -> &'static str {
+        match self {
+            Self::Resource => "resource",
+            Self::FenceDevice => "stonith",
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct DeleteRequest {
+    pub ids: Vec<String>,
+    /// The kind that all of `ids` must have.
+    pub kind: Kind,
+    /// `true` to delete without waiting for a stop. The cluster then stops the orphans.
+    pub force: bool,
+}
+
+impl Session {
+    /// Stops resources, and then removes them with all references to them.
+    pub fn delete_resources(&mut self, request: &DeleteRequest) -> Result {
+        let &DeleteRequest { ref ids, kind, force } = request;
+        let cib = self.configuration()?;
+        let unknown: Vec<String> =
+            ids.iter().filter(|id| resource::find(&cib, id).is_none()).cloned().collect();
+        if !unknown.is_empty() {
+            let similar = unknown.iter().filter_map(|id| resource::near(&cib, id)).collect();
+            return Err(ResourceError::DeleteUnknown { kind, ids: unknown, similar }.into());
+        }
+        let deletes_devices = kind == Kind::FenceDevice;
+        let is_other_kind = |id: &&String| {
+            resource::find(&cib, id).is_some_and(|e| resource::is_stonith(e) != deletes_devices)
+        };
+        let others: Vec<String> = ids.iter().filter(is_other_kind).cloned().collect();
+        if !others.is_empty() {
+            let kind = if deletes_devices { Kind::Resource } else { Kind::FenceDevice };
+            return Err(ResourceError::DeleteOtherKind { kind, ids: others }.into());
+        }
+        if !deletes_devices && !force {
+            self.stop_for_deletion(ids)?;
+        }
+        self.change(|env| delete::delete(env, ids, deletes_devices, force))
+    }
+
+    /// Disables resources in the running cluster, and waits until they have stopped.
+    ///
+    /// After an interrupt the resources are enabled again.
+    pub fn stop_for_deletion(&mut self, ids: &[String]) -> Result {
+        if !self.is_live() || self.active_among(ids)?.is_empty() {
+            return Ok(());
+        }
+        self.report_step(Progress::StoppingBeforeDeletion { resources: ids.to_vec() });
+        let guard = self.guard(&TemporaryChange::StopForDeletion { resources: ids.to_vec() });
+        let mut roles = Vec::new();
+        self.change(|env| {
+            roles = target_roles(&env.cib, ids);
+            let outcome = enable::disable(env, ids, true);
+            // Keep only the warning that explains why a resource will not stop.
+            env.reports
+                .retain(|report| matches!(report.message, Message::ResourceUnmanaged { .. }));
+            outcome
+        })?;
+        let stopped = self.wait(DEFAULT_WAIT_TIMEOUT);
+        if guard.as_ref().is_some_and(|guard| guard.is_interrupted()) {
+            self.restore_target_roles(&roles)?;
+        }
+        // A later interrupt leaves the resources disabled, so the guard's text would be wrong.
+        drop(guard);
+        stopped?;
+        let ids = self.active_among(ids)?;
+        if ids.is_empty() { Ok(()) } else { Err(ResourceError::StillActive { ids }.into()) }
+    }
+
+    fn active_among(&mut self, ids: &[String]) -> Result<Vec<String>> {
+        let cib = self.cib_with_histories(ids)?;
+        Ok(ids.iter().filter(|id| !facts::active_nodes(&cib, id).is_empty()).cloned().collect())
+    }
+}

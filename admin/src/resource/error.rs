@@ -1,0 +1,93 @@
+//! The errors of operations on resources.
+
+use pcs::text::quoted;
+
+use super::{Kind, Location};
+
+/// An error of an operation on resources.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ResourceError {
+    /// The resource to move does not exist. `similar` is an id that the user may have meant.
+    #[error("bundle / clone / group / resource '{id}' does not exist")]
+    MoveUnknown { id: String, similar: Option<String> },
+    #[error("Resource '{id}' is already {} on node '{node}'", if *promoted { "promoted" } else { "running" })]
+    AlreadyOnNode { id: String, node: String, promoted: bool },
+    /// A dry run shows that the move would only stop the resource. Nothing was changed.
+    #[error(
+        "Unable to move resource '{id}': {} ('pcs resource explain {id}' says why)",
+        obstacle(node.as_deref(), *promoted)
+    )]
+    NoDestination { id: String, node: Option<String>, promoted: bool },
+    #[error("Unable to move resource '{0}'; {location} ('pcs resource explain {0}' says why)", location.resource)]
+    NotMoved { location: Location },
+    #[error("not on their optimal nodes: {}; 'pcs resource explain' says why", quoted(ids))]
+    NotRelocated { ids: Vec<String> },
+    /// The resource was active on a node that is lost and not fenced yet.
+    #[error(
+        "resource '{id}' was running on node '{node}', which is lost: nobody knows whether it \
+         still runs there, and it starts elsewhere only when '{node}' is fenced"
+    )]
+    OnLostNode { id: String, node: String },
+
+    #[error("Unable to find {}{}: {}", kind.noun(), plural(ids), quoted(ids))]
+    DeleteUnknown { kind: Kind, ids: Vec<String>, similar: Vec<String> },
+    /// The resources to delete are of this kind, but the request is for the other one.
+    #[error(
+        "This command cannot remove {}{}: {}. Use 'pcs {} remove' instead.",
+        kind.noun(), plural(ids), quoted(ids), kind.command()
+    )]
+    DeleteOtherKind { kind: Kind, ids: Vec<String> },
+    #[error(
+        "Cannot remove resources that are not stopped: {}, use --force to override",
+        quoted(ids)
+    )]
+    StillActive { ids: Vec<String> },
+
+    #[error("Error performing operation: Resource '{id}' does not exist")]
+    RestartUnknown { id: String, similar: Option<String> },
+    #[error(
+        "can only restart on a specific node if the resource is a clone or bundle, '{id}' is none"
+    )]
+    NotReplicated { id: String },
+    #[error(
+        "'{id}' is not running on {}",
+        node.as_ref().map_or("any node, so it can't be restarted".to_owned(), |node| {
+            format!("'{node}', so it can't be restarted there")
+        })
+    )]
+    NotActive { id: String, node: Option<String> },
+    #[error(
+        "Unable to restart '{id}': '{primitive}' could not be stopped on {}; 'pcs resource explain {primitive}' says why",
+        quoted(nodes)
+    )]
+    NotStopped { id: String, primitive: String, nodes: Vec<String> },
+    #[error(
+        "'{id}' was stopped, and '{primitive}' did not start again everywhere; 'pcs resource explain {primitive}' says why"
+    )]
+    NotRestarted { id: String, primitive: String },
+}
+
+impl ResourceError {
+    /// Returns existing ids that resemble the unknown ones in the request.
+    pub fn similar_ids(&self) -> &[String] {
+        match self {
+            Self::MoveUnknown { similar, .. } | Self::RestartUnknown { similar, .. } => {
+                similar.as_slice()
+            }
+            Self::DeleteUnknown { similar, .. } => similar,
+            _ => &[],
+        }
+    }
+}
+
+fn plural(ids: &[String]) -> &'static str {
+    if ids.len() == 1 { "" } else { "s" }
+}
+
+fn obstacle(node: Option<&str>, promoted: bool) -> String {
+    let verb = if promoted { "promote" } else { "run" };
+    match node {
+        Some(node) => format!("node '{node}' cannot {verb} it"),
+        None => format!("no other node can {verb} it"),
+    }
+}

@@ -1,0 +1,65 @@
+//! Operations on resources that consist of several changes and waits.
+
+mod delete;
+mod error;
+mod location;
+mod moves;
+mod relocate;
+mod restart;
+
+use pcs::resource::create;
+use status::facts;
+
+pub use delete::{DeleteRequest, Kind};
+pub use error::ResourceError;
+pub use location::Location;
+pub use moves::{MoveOutcome, MoveRequest};
+pub use restart::{RestartRequest, RestartTimeout};
+
+use crate::{Result, Session};
+
+impl Session {
+    /// Adds a resource to the configuration. Does not wait for its start.
+    pub fn create_resource(&mut self, request: &create::Request) -> Result {
+        self.change(|env| create::create(env, request))
+    }
+
+    /// Returns the nodes on which a resource is active, or `None` if `id` is not a resource.
+    ///
+    /// # Errors
+    /// Returns [`ResourceError::OnLostNode`] if the location is unknown until a node is fenced.
+    pub fn locate(&mut self, id: &str) -> Result<Option<Location>> {
+        let cib = self.cib()?;
+        if pcs::resource::find(&cib, id).is_none() {
+            return Ok(None);
+        }
+        let location = Location::of(&cib, id);
+        let state = facts::seen(&cib);
+        let lost = facts::lost_nodes(&state.status);
+        match location.active.iter().find(|node| lost.contains(node.as_str())) {
+            Some(node) => {
+                Err(ResourceError::OnLostNode { id: id.to_owned(), node: node.clone() }.into())
+            }
+            None => Ok(Some(location)),
+        }
+    }
+
+    /// Sets the `target-role` of resources to earlier values. `None` removes the attribute.
+    fn restore_target_roles(&mut self, roles: &[(String, Option<String>)]) -> Result {
+        self.change(|env| {
+            for (id, role) in roles {
+                let pair = ("target-role".to_owned(), role.clone().unwrap_or_default());
+                pcs::nvset::update(&mut env.cib, id, "meta_attributes", &[pair]);
+            }
+            Ok(())
+        })
+    }
+}
+
+/// Returns the `target-role` that each resource has in its own meta attributes.
+fn target_roles(cib: &cib::Element, ids: &[String]) -> Vec<(String, Option<String>)> {
+    let role = |id: &str| {
+        pcs::nvset::value(pcs::resource::find(cib, id)?, "meta_attributes", "target-role")
+    };
+    ids.iter().map(|id| (id.clone(), role(id).map(str::to_owned))).collect()
+}

@@ -1,0 +1,58 @@
+//! Moves resources to the nodes that they would choose without stickiness.
+
+use std::time::Duration;
+
+use pcs::resource::relocate::{self, Preference};
+
+use super::ResourceError;
+use crate::progress::TemporaryChange;
+use crate::{Progress, Result, Session, plan};
+
+impl Session {
+    /// Returns the current and the optimal node of the given resources, or of all if `ids` is empty.
+    pub fn preferences(&mut self, ids: &[String]) -> Result<Vec<Preference>> {
+        let cib = plan::upgrade(self.cib()?)?;
+        let (now, options) = status::clock::scheduler();
+        Ok(relocate::preferences(&cib, ids, now, &options))
+    }
+
+    /// Returns the preferences of the resources that are not on their optimal node.
+    pub fn misplaced(&mut self, ids: &[String]) -> Result<Vec<Preference>> {
+        Ok(self.preferences(ids)?.into_iter().filter(Preference::is_elsewhere).collect())
+    }
+
+    /// Moves resources to their optimal nodes with temporary constraints, and returns those that moved.
+    pub fn relocate(&mut self, ids: &[String], timeout: Duration) -> Result<Vec<Preference>> {
+        let moving = self.misplaced(ids)?;
+        if moving.is_empty() {
+            if let Some(dry_run) = self.dry_run() {
+                dry_run.record_host_steps(Vec::new());
+            }
+            return Ok(moving);
+        }
+        for Preference { resource, optimal, .. } in &moving {
+            let node = optimal.clone().unwrap_or_default();
+            self.report_step(Progress::Relocating { resource: resource.clone(), node });
+        }
+        let _guard = self.guard(&TemporaryChange::RelocationConstraints);
+        self.change(|env| {
+            relocate::constrain(&mut env.cib, &moving);
+            Ok(())
+        })?;
+        self.report_step(Progress::Applying);
+        let moved = self.wait(timeout);
+        // The constraints are removed even if the wait has failed.
+        self.change(|env| {
+            relocate::clear(&mut env.cib);
+            Ok(())
+        })?;
+        moved?;
+        self.report_step(Progress::Applying);
+        self.wait(timeout)?;
+        if self.is_dry_run() {
+            return Ok(moving);
+        }
+        let ids: Vec<String> = self.misplaced(ids)?.into_iter().map(|left| left.resource).collect();
+        if ids.is_empty() { Ok(moving) } else { Err(ResourceError::NotRelocated { ids }.into()) }
+    }
+}

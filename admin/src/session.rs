@@ -1,0 +1,290 @@
+//! The session, and its access to the CIB.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use cib::Element;
+use client::agents::Agents;
+use client::cib_source::{self, Cluster, SourceError};
+use client::live::{self, Excerpt, Live, LiveError};
+
+use crate::plan::DryRun;
+use crate::progress::{InterruptGuard, Observer, Progress, TemporaryChange};
+use crate::{ConfigVersion, Error, Host, Result};
+
+/// The location of the CIB that a session works on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// The running cluster of this host.
+    Cluster,
+    /// A CIB file. The first read creates an empty CIB if the file does not exist.
+    File(PathBuf),
+}
+
+/// A handle for administering a cluster or a CIB file.
+///
+/// The session connects on first use. It caches the configuration until it changes it or waits, so
+/// a long-running program uses a new session for each request of its user.
+pub struct Session {
+    source: Source,
+    host: Host,
+    observer: Box<dyn Observer>,
+    is_forced: bool,
+    connection: Option<Live>,
+    /// The configuration as last read. A change names its version, so no concurrent change is lost.
+    configuration: Option<Element>,
+    required_version: Option<ConfigVersion>,
+    dry_run: Option<DryRun>,
+}
+
+impl fmt::Debug for Session {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Session").field("source", &self.source).finish_non_exhaustive()
+    }
+}
+
+impl Session {
+    /// Creates a session that discards its progress.
+    pub fn new(source: Source, host: Host) -> Self {
+        Self {
+            source,
+            host,
+            observer: Box::new(|_: Progress| ()),
+            is_forced: false,
+            connection: None,
+            configuration: None,
+            required_version: None,
+            dry_run: None,
+        }
+    }
+
+    pub fn with_observer(self, observer: impl Observer + 'static) -> Self {
+        Self { observer: Box::new(observer), ..self }
+    }
+
+    /// Sets whether changes override the cluster's safety checks, as `--force` does.
+    ///
+    /// A forced session can set standby and maintenance without quorum, and can end a move from
+    /// Pacemaker whatever the first plan is.
+    pub fn with_force(self, is_forced: bool) -> Self {
+        Self { is_forced, ..self }
+    }
+
+    pub fn set_source(&mut self, source: Source) {
+        self.source = source;
+        self.configuration = None;
+    }
+
+    /// Replaces the source of agent metadata, and returns the previous one.
+    pub fn replace_agents(&mut self, agents: Agents) -> Agents {
+        std::mem::replace(&mut self.host.agents, agents)
+    }
+
+    /// Makes the next change fail unless the configuration has exactly this version.
+    ///
+    /// Without a required version, a change is merged with concurrent changes of other elements.
+    pub fn require_version(&mut self, version: Option<ConfigVersion>) {
+        self.required_version = version;
+    }
+
+    pub fn source(&self) -> &Source {
+        &self.source
+    }
+
+    pub fn host(&self) -> &Host {
+        &self.host
+    }
+
+    /// Returns `true` if the source is the running cluster.
+    pub fn is_live(&self) -> bool {
+        self.source == Source::Cluster
+    }
+
+    /// Returns `true` if changes go to a copy of the CIB, as in [`Self::plan`].
+    pub fn is_dry_run(&self) -> bool {
+        self.dry_run.is_some()
+    }
+
+    /// Returns the state of the dry run, if the session is in one.
+    pub fn dry_run(&mut self) -> Option<&mut DryRun> {
+        self.dry_run.as_mut()
+    }
+
+    /// Begins, replaces or ends a dry run, and returns the previous one.
+    pub fn replace_dry_run(&mut self, dry_run: Option<DryRun>) -> Option<DryRun> {
+        std::mem::replace(&mut self.dry_run, dry_run)
+    }
+
+    /// Returns `true` if the node daemon of this host accepts a connection.
+    pub fn is_running(&mut self) -> Result<bool> {
+        match self.cluster() {
+            Ok(_) => Ok(true),
+            Err(Error::NotRunning { .. }) => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Returns the connection to the node daemon. In a dry run the connection refuses changes.
+    pub fn cluster(&mut self) -> Result<&mut Live> {
+        let connection = match self.connection.take() {
+            Some(connection) => connection,
+            None => match self.host.endpoint.connect() {
+                Ok(connection) => connection.with_force(self.is_forced),
+                Err(LiveError::NotRunning) => {
+                    let is_set_up = self.host.paths.corosync_conf().exists();
+                    return Err(Error::NotRunning { is_set_up });
+                }
+                Err(error) => return Err(error.into()),
+            },
+        };
+        let connection = self.connection.insert(connection);
+        connection.set_read_only(self.dry_run.is_some());
+        Ok(connection)
+    }
+
+    /// Closes the connection. The next request opens a new one.
+    pub fn disconnect(&mut self) {
+        self.connection = None;
+    }
+
+    /// Returns the name of this node in the running cluster.
+    pub fn local_node(&mut self) -> Result<String> {
+        Ok(self.cluster()?.info()?.local_node)
+    }
+
+    /// Reads the whole CIB, with its status section.
+    pub fn cib(&mut self) -> Result<Element> {
+        if let Some(copy) = self.dry_run.as_ref().and_then(DryRun::cib) {
+            return Ok(copy.clone());
+        }
+        let cib = match self.source.clone() {
+            Source::File(path) => self.read_file(&path)?,
+            Source::Cluster => {
+                let cib = self.cluster()?.query(None).map_err(Error::Read)?;
+                self.configuration = Some(live::with_empty_status(cib.clone()));
+                cib
+            }
+        };
+        if let Some(dry_run) = &mut self.dry_run {
+            dry_run.start_from(cib.clone());
+        }
+        Ok(cib)
+    }
+
+    /// Reads the configuration. The status section may be empty.
+    pub fn configuration(&mut self) -> Result<Element> {
+        if self.is_dry_run() {
+            return self.cib();
+        }
+        if let Some(cached) = &self.configuration {
+            return Ok(cached.clone());
+        }
+        let cib = if self.is_live() {
+            self.cluster()?.configuration().map_err(Error::Read)?
+        } else {
+            self.cib()?
+        };
+        Ok(self.configuration.insert(cib).clone())
+    }
+
+    /// Reads the CIB. The status section may lack the histories of all other resources.
+    pub fn cib_with_histories(&mut self, resources: &[String]) -> Result<Element> {
+        if self.is_dry_run() || !self.is_live() {
+            return self.cib();
+        }
+        let mut cib = self.configuration()?;
+        let primitives: Vec<String> = resources
+            .iter()
+            .filter_map(|id| pcs::resource::find(&cib, id))
+            .flat_map(Element::descendants)
+            .filter(|element| element.name() == "primitive")
+            .filter_map(|primitive| primitive.id().map(str::to_owned))
+            .collect();
+        if !primitives.is_empty() {
+            let status = self.cluster()?.histories(primitives).map_err(Error::Read)?;
+            cib.retain_children(|child| child.name() != "status");
+            cib.push(status);
+        }
+        Ok(cib)
+    }
+
+    /// Returns `true` if a node has an operation history for this id, which need not be configured.
+    pub fn has_history(&mut self, id: &str) -> Result<bool> {
+        let status = self.cluster()?.histories(vec![id.to_owned()]).map_err(Error::Read)?;
+        let mut histories = status.descendants().filter(|element| element.name() == "lrm_resource");
+        Ok(histories.any(|history| history.id() == Some(id)))
+    }
+
+    /// Reads the part of the CIB that determines the state of nodes and resources.
+    pub fn state_excerpt(&mut self) -> Result<Excerpt> {
+        self.excerpt(Live::state)
+    }
+
+    /// Reads the part of the CIB that determines the placement of a resource.
+    pub fn resource_excerpt(&mut self, id: &str) -> Result<Excerpt> {
+        self.excerpt(|cluster| cluster.about_resource(id))
+    }
+
+    fn excerpt(
+        &mut self,
+        query: impl FnOnce(&mut Live) -> Result<Excerpt, SourceError>,
+    ) -> Result<Excerpt> {
+        if self.is_dry_run() || !self.is_live() {
+            return Ok(Excerpt { document: self.cib()?, is_whole: true });
+        }
+        let cluster = self.cluster()?;
+        // Every reader of an excerpt needs the live information next, so request both at once.
+        cluster.ask_ahead();
+        query(cluster).map_err(Error::Read)
+    }
+
+    fn read_file(&self, path: &Path) -> Result<Element> {
+        if path.exists() && !path.is_dir() {
+            return cib_source::read_cib(path).map_err(|error| match error {
+                SourceError::NotXml { .. } => Error::NotXml(error),
+                SourceError::NotWhole { .. } => Error::Read(error),
+                _ => Error::File(error),
+            });
+        }
+        let empty = cib::edit::empty();
+        if !self.is_dry_run()
+            && let Err(SourceError::File { source, .. }) = cib_source::write(path, &empty)
+        {
+            return Err(Error::CreateFile { path: path.to_owned(), source });
+        }
+        Ok(empty)
+    }
+
+    pub(crate) fn is_forced(&self) -> bool {
+        self.is_forced
+    }
+
+    pub(crate) fn observer(&self) -> &dyn Observer {
+        &*self.observer
+    }
+
+    pub(crate) fn invalidate_cache(&mut self) {
+        self.configuration = None;
+    }
+
+    pub(crate) fn required_version(&self) -> Option<ConfigVersion> {
+        self.required_version
+    }
+
+    /// Reports a warning, also in a dry run.
+    pub(crate) fn warn(&self, warning: Progress) {
+        self.observer.progress(warning);
+    }
+
+    /// Reports a step. A dry run does not take its steps, so it reports none.
+    pub(crate) fn report_step(&self, step: Progress) {
+        if !self.is_dry_run() {
+            self.observer.progress(step);
+        }
+    }
+
+    /// Tells the observer of a change that is undone before the returned guard is dropped.
+    pub(crate) fn guard(&self, change: &TemporaryChange) -> Option<Box<dyn InterruptGuard>> {
+        if self.is_dry_run() { None } else { self.observer.temporary_change(change) }
+    }
+}

@@ -1,0 +1,58 @@
+//! Messages on stderr, including the progress of the library.
+
+use std::cell::RefCell;
+use std::io::Write as _;
+
+use admin::progress::{InterruptGuard, TemporaryChange};
+use admin::{Observer, Progress};
+use client::interrupts::Held;
+
+use crate::colour;
+
+thread_local! {
+    /// The messages that [`capture_errors`] collects.
+    static CAPTURED: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
+}
+
+/// Runs a function, and returns its messages for stderr instead of printing them.
+pub(crate) fn capture_errors<T>(run: impl FnOnce() -> T) -> (T, Vec<String>) {
+    let outer = CAPTURED.replace(Some(Vec::new()));
+    let value = run();
+    (value, CAPTURED.replace(outer).unwrap_or_default())
+}
+
+/// Prints a line to stderr.
+pub(crate) fn print_error(text: &str) {
+    if CAPTURED.with_borrow_mut(|all| all.as_mut().map(|all| all.push(text.to_owned()))).is_some() {
+        return;
+    }
+    if cfg!(test) {
+        // The tests run thousands of random commands, whose messages would hide the test's own.
+        return;
+    }
+    let mut stderr = std::io::stderr().lock();
+    let text = if colour::wanted(&stderr) { colour::message(text) } else { text.to_owned() };
+    // An error of stderr cannot be reported anywhere.
+    let _ignored = writeln!(stderr, "{text}");
+}
+
+/// Prints the library's progress to stderr, and defers interrupts during temporary changes.
+#[derive(Debug)]
+pub(crate) struct Printer {
+    /// `true` if a person reads the output. A script does not need the progress of a wait.
+    pub(crate) is_interactive: bool,
+}
+
+impl Observer for Printer {
+    fn progress(&self, progress: Progress) {
+        print_error(&progress.to_string());
+    }
+
+    fn wants_pending_actions(&self) -> bool {
+        self.is_interactive
+    }
+
+    fn temporary_change(&self, change: &TemporaryChange) -> Option<Box<dyn InterruptGuard>> {
+        Some(Box::new(Held::new(change.to_string())))
+    }
+}

@@ -1,0 +1,168 @@
+//! Problems of a cluster as data. The text and the JSON of a problem are views of the same value.
+
+mod kind;
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+pub use kind::ProblemKind;
+
+use crate::time::Time;
+
+/// A condition or a recent event that an administrator should know about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Problem {
+    pub kind: ProblemKind,
+    pub severity: Severity,
+    pub subject: Subject,
+    /// The description for people, without the remedy.
+    pub message: String,
+    /// The beginning of the condition or the time of the event, if it is known.
+    pub time: Option<Time>,
+    /// `true` for an event that may be over, `false` for a condition that still holds.
+    pub is_event: bool,
+    /// The nodes that have observed the problem. Empty if it is derived from the CIB.
+    pub reporters: Vec<String>,
+    pub remedy: Option<Remedy>,
+}
+
+/// The urgency of a problem, in ascending order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Severity {
+    /// The state is intended or ends by itself.
+    Notice,
+    /// Services run, but the cluster may not survive the next failure.
+    Warning,
+    /// A service is down or cannot recover, or data is at risk.
+    Critical,
+}
+
+/// The part of the cluster that has a problem.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(tag = "type", content = "name", rename_all = "snake_case")]
+pub enum Subject {
+    Cluster,
+    Node(String),
+    Resource(String),
+    FenceDevice(String),
+    Alert(String),
+    /// A real server of a load balancer, by its address.
+    Server(String),
+}
+
+/// An action that ends a problem, or that shows its cause if no command can end it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Remedy {
+    /// An instruction without a full stop, such as "Start the cluster there".
+    pub advice: String,
+    /// The program and its arguments, without placeholders. Empty if only a person can act.
+    pub command: Vec<String>,
+    /// The node on which the command must run, or `None` if any node will do.
+    pub node: Option<String>,
+}
+
+impl Problem {
+    /// Creates a lasting problem without a time or a remedy.
+    pub fn new(
+        kind: ProblemKind,
+        severity: Severity,
+        subject: Subject,
+        message: impl Into<String>,
+    ) -> Self {
+        let (message, reporters) = (message.into(), Vec::new());
+        Self {
+            kind,
+            severity,
+            subject,
+            message,
+            time: None,
+            is_event: false,
+            reporters,
+            remedy: None,
+        }
+    }
+
+    pub fn with_time(self, time: Time) -> Self {
+        Self { time: Some(time), ..self }
+    }
+
+    pub fn with_remedy(self, remedy: Remedy) -> Self {
+        Self { remedy: Some(remedy), ..self }
+    }
+}
+
+impl Remedy {
+    /// Creates a remedy with a command that can run on any node.
+    pub fn run<S: Into<String>>(
+        advice: impl Into<String>,
+        command: impl IntoIterator<Item = S>,
+    ) -> Self {
+        let command = command.into_iter().map(Into::into).collect();
+        Self { advice: advice.into(), command, node: None }
+    }
+
+    /// Creates a remedy that has no command.
+    pub fn manual(advice: impl Into<String>) -> Self {
+        Self { advice: advice.into(), command: Vec::new(), node: None }
+    }
+
+    pub fn on_node(self, node: impl Into<String>) -> Self {
+        Self { node: Some(node.into()), ..self }
+    }
+
+    /// Returns the command as a line for a shell.
+    pub fn command_line(&self) -> String {
+        let quote = |word: &String| {
+            // shlex would also quote `name=value`, which is harmless after the program's name.
+            let is_plain = |c: char| c.is_ascii_alphanumeric() || "=,-_./:@+".contains(c);
+            if !word.is_empty() && word.chars().all(is_plain) {
+                return word.clone();
+            }
+            shlex::try_quote(word).unwrap_or_default().into_owned()
+        };
+        self.command.iter().map(quote).collect::<Vec<_>>().join(" ")
+    }
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)?;
+        self.remedy.iter().try_for_each(|remedy| write!(f, ". {remedy}"))
+    }
+}
+
+impl fmt::Display for Remedy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.advice)?;
+        if let Some(node) = &self.node {
+            write!(f, " (on {node})")?;
+        }
+        if self.command.is_empty() { Ok(()) } else { write!(f, ": {}", self.command_line()) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_command_is_quoted_for_a_shell() {
+        let remedy =
+            Remedy::run("Add it", ["pcs", "stonith", "update", "power", "list=a b", "x=1"]);
+        assert_eq!(
+            remedy.on_node("ser1").to_string(),
+            "Add it (on ser1): pcs stonith update power 'list=a b' x=1"
+        );
+    }
+
+    #[test]
+    fn a_kind_of_a_later_version_is_read_as_other() {
+        let problem =
+            Problem::new(ProblemKind::NoQuorum, Severity::Critical, Subject::Cluster, "x");
+        let text = serde_json::to_string(&problem).unwrap().replace("no_quorum", "new_kind");
+        let expected = Problem { kind: ProblemKind::Other, ..problem };
+        assert_eq!(serde_json::from_str::<Problem>(&text).unwrap(), expected);
+    }
+}
