@@ -1,8 +1,9 @@
-//! Gives the program its version, and links it so that it starts fast, since tools are started often.
+//! Sets the program's version, and linker options that reduce the startup time of the frequently
+//! run tools.
 //!
-//! Its relocations are packed where the C library can unpack them: fifty thousand pointers in tables
-//! take a twentieth of the room, and every start reads them. What unwinds the stack after a panic is
-//! linked in where the compiler has it as an archive: a library less to find and to map.
+//! If glibc supports it, relocations are packed. Every start reads about fifty thousand of them,
+//! and packing shrinks them to a twentieth. If the unwinder is available as an archive, it is
+//! linked statically, which saves loading one shared library.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -22,9 +23,10 @@ fn main() {
     }
 }
 
-/// Returns the version with the time and the hash of the commit, so that a later commit sorts higher for apt and dnf.
+/// Returns the version with the commit's time and hash, so that apt and dnf sort later commits
+/// higher.
 ///
-/// A source archive has no commit, so whoever builds it passes `SYSTOLE_VERSION`.
+/// A source archive has no commit, so its build must set `SYSTOLE_VERSION`.
 fn version() -> String {
     println!("cargo:rerun-if-env-changed=SYSTOLE_VERSION");
     let release = env!("CARGO_PKG_VERSION");
@@ -35,7 +37,7 @@ fn version() -> String {
 }
 
 fn commit() -> Option<String> {
-    // Without this, git would find a repository that the sources were unpacked in.
+    // Without this check, git could find an unrelated repository in a parent directory.
     std::fs::symlink_metadata(".git").ok()?;
     let branch = git(&["symbolic-ref", "--quiet", "HEAD"]);
     for name in ["HEAD", "logs/HEAD"].into_iter().chain(branch.as_deref()) {
@@ -54,7 +56,8 @@ fn git(arguments: &[&str]) -> Option<String> {
     Some(text.trim().to_owned())
 }
 
-/// The version of this machine's C library: programs built here need one as new anyway.
+/// Returns the glibc version of the build machine. Binaries built here require at least that
+/// version anyway.
 fn c_library() -> Option<(u32, u32)> {
     let output = Command::new("getconf").arg("GNU_LIBC_VERSION").output().ok()?;
     let text = String::from_utf8(output.stdout).ok()?;
@@ -62,10 +65,10 @@ fn c_library() -> Option<(u32, u32)> {
     Some((major.parse().ok()?, minor.parse().ok()?))
 }
 
-/// The archive of GCC's unwinder, if this machine has it.
+/// Returns the path of GCC's static unwinder library, if it is installed.
 fn unwinder() -> Option<PathBuf> {
     let output = Command::new("cc").arg("-print-file-name=libgcc_eh.a").output().ok()?;
     let file = PathBuf::from(String::from_utf8(output.stdout).ok()?.trim());
-    // (of what it does not know the compiler prints the bare name)
+    // If the compiler cannot find the file, it prints only the file name.
     file.is_absolute().then_some(file).filter(|file| file.is_file())
 }

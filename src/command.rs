@@ -1,4 +1,4 @@
-//! The commands that are Systole's own.
+//! The subcommands of `systole` itself.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -84,7 +84,7 @@ enum Helper {
     LabInit { name: String, disk: PathBuf, ready: PathBuf },
 }
 
-/// Returns the grammar, of which help, completion and manual pages are made.
+/// Returns the clap command from which help, completions and manual pages are generated.
 pub(crate) fn grammar() -> clap::Command {
     let names = LINKS.map(|(name, _)| name);
     let lines: Vec<String> = names.chunks(5).map(|line| format!("  {}", line.join(", "))).collect();
@@ -106,7 +106,8 @@ pub(crate) fn run(words: Vec<OsString>) -> ExitCode {
     }
 }
 
-/// Returns the exit status for wrong arguments. Released versions have fixed it for each command.
+/// Returns the exit status for a usage error. It differs between commands for compatibility with
+/// released versions.
 fn usage_status(command: Option<&OsString>) -> ExitCode {
     match command.and_then(|name| name.to_str()) {
         Some("events" | "lrmd" | "pcsd") => exit_code(model::ExitCode::Usage.code()),
@@ -162,7 +163,8 @@ impl Helper {
     }
 }
 
-/// Returns the grammar without the helpers, which the generated completion would offer.
+/// Returns the clap command without its hidden subcommands, which shell completion would otherwise
+/// offer.
 fn visible_grammar() -> clap::Command {
     let all = grammar();
     let visible = all.get_subcommands().filter(|command| !command.is_hide_set());

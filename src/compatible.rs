@@ -1,9 +1,10 @@
-//! The tools of Pacemaker, corosync and pcs. Their grammar is a promise to scripts, so each has its own parser.
+//! The tools that replace those of Pacemaker, corosync and pcs. Each has its own parser, because
+//! scripts depend on its exact syntax.
 
 use std::ffi::{OsStr, OsString};
 use std::process::ExitCode;
 
-/// The names under which the program is linked, each with what it does.
+/// The name and a short description of each tool that is installed as a link to this program.
 pub(crate) const LINKS: [(&str, &str); 33] = [
     ("attrd_updater", "set and query transient node attributes"),
     ("cibadmin", "query and edit the cluster's configuration as XML"),
@@ -45,10 +46,10 @@ pub(crate) fn is_link_name(name: &OsStr) -> bool {
     LINKS.iter().any(|(link, _)| name == *link)
 }
 
-/// Runs the tool that the first word names; returns `None` if it names none.
+/// Runs the tool named by the first argument. Returns `None` if there is no such tool.
 pub(crate) fn run(words: &[OsString]) -> Option<ExitCode> {
     let (name, arguments) = words.split_first()?;
-    // What is not UTF-8 is no name, value or path that a cluster could hold.
+    // Lossy conversion is acceptable, because all names, values and paths in a cluster are UTF-8.
     let arguments: Vec<String> =
         arguments.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let has = |option: &str| arguments.iter().any(|word| word == option);

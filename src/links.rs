@@ -4,13 +4,15 @@ use std::path::Path;
 
 use crate::compatible::LINKS;
 
-/// Makes the links. An existing link is renewed; any other file of such a name is left alone and reported.
+/// Creates the links and replaces existing ones. Any other file with a tool's name is kept and
+/// reported as an error.
 pub(crate) fn install(directory: &Path) -> Result<(), String> {
     let program =
         std::env::current_exe().map_err(|error| format!("cannot find this program: {error}"))?;
     std::fs::create_dir_all(directory)
         .map_err(|error| format!("cannot make {}: {error}", directory.display()))?;
-    // Beside the program a bare name keeps working when the directory moves, as into a package.
+    // Use relative links in the program's own directory, so that they survive a move of the
+    // directory, as in packaging.
     let is_here =
         std::fs::canonicalize(directory).is_ok_and(|real| Some(&*real) == program.parent());
     let target = program.file_name().filter(|_| is_here).map_or(&*program, Path::new);

@@ -1,4 +1,5 @@
-//! The program `systole`. Under the name of a tool, or with that name as its first argument, it is that tool.
+//! The `systole` executable. It acts as a tool such as `pcs` if it is invoked under that name or
+//! gets the name as its first argument.
 
 mod command;
 mod compatible;

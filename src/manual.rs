@@ -49,7 +49,7 @@ fn add_own_pages(command: &clap::Command, pages: &mut Vec<(String, String)>) -> 
     visible.try_for_each(|command| add_own_pages(command, pages))
 }
 
-/// Makes a page of the help that a tool prints.
+/// Builds a manual page from a tool's `--help` output.
 fn page_of_tool(name: &str, purpose: &str) -> Result<String, String> {
     let help = std::env::current_exe()
         .and_then(|own| Command::new(own).args([name, "--help"]).stdin(Stdio::null()).output())

@@ -1,5 +1,5 @@
-//! Rules that the compiler does not check: which crate may use which, what a core may not call, that each
-//! file says what it is for, and that the files which the documentation names exist.
+//! Checks project rules that the compiler cannot: crate layering, no I/O in cores, a doc comment in
+//! every file, and valid paths in the documentation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -22,11 +22,12 @@ const LAYERS: &[&[&str]] = &[
     &["systole"],
 ];
 
-/// The crates that talk to other processes, and the one that fuzzes their messages.
+/// The crates that may depend on `wire`: those that communicate with other processes, and the fuzz
+/// targets.
 const MAY_USE_WIRE: &[&str] =
     &["admin", "client", "lrmd", "node", "parsers", "pcs-cli", "pcsd", "tools"];
 
-/// What a core must not use, and why.
+/// The names that a core must not use, each with the reason.
 const BANNED_IN_CORES: &[(&str, &str)] = &[
     ("tokio", "a core does no I/O"),
     ("std::net::Tcp", "a core opens no sockets"),
@@ -45,7 +46,7 @@ const BANNED_IN_CORES: &[(&str, &str)] = &[
     ("HashSet", "order differs between runs: use BTreeSet"),
 ];
 
-/// Cores: whole crates, and the folder `core` of a crate that also has an I/O layer.
+/// The source directories of the cores, which must do no I/O.
 const CORES: &[&str] = &[
     "model/src",
     "cib/src",
@@ -90,7 +91,8 @@ fn shown(path: &Path) -> String {
     path.strip_prefix(root()).unwrap_or(path).display().to_string()
 }
 
-/// Names of the crates in a manifest's dependencies. Tests may use any crate, so dev-dependencies don't count.
+/// Returns the crate names in a manifest's `[dependencies]`. Dev-dependencies are ignored, because
+/// tests may use any crate.
 fn dependencies_of(manifest: &str) -> Vec<String> {
     let mut inside = false;
     let mut found = Vec::new();
@@ -138,7 +140,7 @@ fn crates_use_lower_layers_only() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The folders of the scheduler, from what all may use up to what may use all.
+/// The scheduler's modules in dependency order. Each may use only earlier ones.
 const SCHEDULER_PHASES: &[&str] = &[
     "basics",
     "state",
@@ -170,7 +172,7 @@ fn phases_of_the_scheduler_use_earlier_ones_only() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// So many files of a crate may import each other in a circle.
+/// The maximum number of files in an import cycle within a crate.
 const CIRCLE_MAX: usize = 3;
 
 #[test]
@@ -187,13 +189,13 @@ fn no_more_than_three_files_import_each_other_in_a_circle() {
     assert!(wrong.is_empty(), "files that import each other:\n{}", wrong.join("\n"));
 }
 
-/// What the files of a crate take from each other by `use`. Modules and names are written as paths from the
-/// crate's root, which is the empty path itself.
+/// The `use` declarations between the modules of a crate. All paths are relative to the crate root,
+/// which is the empty path.
 #[derive(Default)]
 struct Imports {
-    /// What each module takes.
+    /// The paths that each module imports.
     taken: BTreeMap<String, Vec<String>>,
-    /// What modules pass on (`pub use`), and where it comes from.
+    /// The source path of each re-export (`pub use`).
     passed_on: BTreeMap<String, String>,
 }
 
@@ -212,7 +214,7 @@ impl Imports {
 
     fn read(&mut self, module: &str, text: &str) {
         for (at, _) in text.match_indices("use ") {
-            // what is indented stands in a test module or in a function
+            // Skip indented declarations, which are inside a test module or a function.
             let before = text[..at].rsplit('\n').next().unwrap_or_default();
             let is_passed_on =
                 before == "pub " || (before.starts_with("pub(") && before.ends_with(") "));
@@ -236,7 +238,8 @@ impl Imports {
         }
     }
 
-    /// Returns a name as the whole crate has it; none = it belongs to another crate.
+    /// Resolves `name` to a path from the crate root, or returns `None` if it belongs to another
+    /// crate.
     fn full_name(&self, module: &str, name: &str) -> Option<String> {
         let (first, rest) = name.split_once("::").unwrap_or((name, ""));
         match first {
@@ -251,7 +254,7 @@ impl Imports {
         }
     }
 
-    /// Returns the module that has a name, and does not only pass it on.
+    /// Returns the module that defines `name`, following re-exports.
     fn origin<'a>(&'a self, mut name: &'a str) -> &'a str {
         while let Some(from) = self.passed_on.get(name) {
             name = from;
@@ -262,7 +265,7 @@ impl Imports {
         name
     }
 
-    /// Returns the modules that one needs, directly or through others.
+    /// Returns the direct and transitive dependencies of `module`.
     fn needed_by<'a>(&'a self, module: &'a str) -> BTreeSet<&'a str> {
         let (mut needed, mut open) = (BTreeSet::new(), vec![module]);
         while let Some(next) = open.pop() {
@@ -328,7 +331,7 @@ fn join(module: &str, name: &str) -> String {
     [module, name].into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("::")
 }
 
-/// Returns the names that a `use` declaration has, without its braces.
+/// Expands a `use` tree into a flat list of paths.
 fn names_in(tree: &str) -> Vec<String> {
     let tree = tree.trim();
     let (Some(open), Some(close)) = (tree.find('{'), tree.rfind('}')) else {
@@ -348,7 +351,7 @@ fn names_in(tree: &str) -> Vec<String> {
         .collect()
 }
 
-/// The lines of a file that are code of the product: no comments, no test modules.
+/// Returns the numbered lines of a file, without comments and test modules.
 fn code_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let end = text.lines().position(|line| line.trim() == "#[cfg(test)]").unwrap_or(usize::MAX);
     text.lines()
@@ -446,7 +449,7 @@ fn only_the_raft_module_uses_the_raft_crate() {
             }
         }
     }
-    // these import `membership::raft`, so `use raft::` means that module there
+    // These crates import `membership::raft`, so `use raft::` refers to that module.
     wrong.retain(|place| !place.starts_with("node/") && !place.starts_with("tests/sim/"));
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
@@ -462,7 +465,7 @@ fn every_file_says_what_it_is_for() {
     assert!(silent.is_empty(), "no `//!` on the first line: {}", silent.join(", "));
 }
 
-/// What messages once said, and nobody outside the project understood.
+/// Project jargon that must not appear in user-facing messages.
 const OBSCURE: &[&str] = &[
     "(stale)",
     "the brain",
@@ -488,11 +491,12 @@ fn messages_have_no_words_of_ours() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// What has one home, by the words that a copy would have, with the files that may have them.
+/// Code patterns that indicate a duplicated helper, each with the files that may contain it.
 const ONE_HOME: &[(&str, &[&str])] = &[
     ("Error::source(", &[]),
     ("strsim::", &["model/src/nearest.rs"]),
-    // the two ways to replace a file sync its directory; the others move what need not outlive a loss of power
+    // Two of these files replace a file and sync its directory. The others rename files that need
+    // not survive a power loss.
     (
         "fs::rename(",
         &[
@@ -589,7 +593,7 @@ fn golden_cases_are_complete() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The words between backquotes in a page that are paths: with a slash and an ending, or a folder of ours.
+/// Returns the repository paths that appear in backticks in a documentation page.
 fn paths_in(page: &str) -> impl Iterator<Item = &str> {
     let top_folders = ["/src", "/tests", "/core"];
     page.split('`').skip(1).step_by(2).filter(move |word| {

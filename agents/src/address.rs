@@ -1,4 +1,5 @@
-//! What an IPaddr2 resource wants: read from its parameters, completed from the routing table.
+//! Reads the address of an IPaddr2 resource from its parameters and fills in missing values from
+//! the routing table.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -7,10 +8,10 @@ use model::OcfCode;
 use crate::call::{Call, Failure, fail, tried};
 use crate::interface;
 
-/// Characters in an interface name or label.
+/// The maximum length of an interface name or label.
 const LABEL_MAX: usize = 15;
 
-/// An address as configured.
+/// The address settings of an IPaddr2 resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Wanted {
     pub(crate) ip: IpAddr,
@@ -20,33 +21,36 @@ pub(crate) struct Wanted {
     pub(crate) label: Option<String>,
     pub(crate) preferred: Option<u32>,
     pub(crate) lvs: bool,
-    /// An interface without a carrier is a failure.
+    /// `true` if an interface without a carrier counts as a failure.
     pub(crate) needs_carrier: bool,
 }
 
 /// The broadcast address of an IPv4 address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Broadcast {
-    /// Nothing is configured: that of the network which the address goes to.
+    /// The default: the broadcast address of the network that contains the IP address.
     Usual,
-    /// The last address behind the configured netmask, `+`.
+    /// `broadcast=+`: the last address of the subnet that the configured netmask defines.
     Last,
-    /// The first address behind the configured netmask, `-`: hosts of the eighties use it.
+    /// `broadcast=-`: the first address of the subnet that the configured netmask defines. Very old
+    /// hosts use this form.
     First,
     Given(Ipv4Addr),
 }
 
-/// Where it goes.
+/// The interface and prefix length with which an address is assigned.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Place {
     pub(crate) interface: String,
     pub(crate) prefix: u8,
-    /// The network prefix of the connected route to the address, which a host address (/32) does not tell.
+    /// The prefix length of the connected route to the address. It can differ from `prefix`, for
+    /// example for a /32 address.
     pub(crate) network: u8,
 }
 
 impl Place {
-    /// Returns the broadcast address for `ip` here. Networks of one or two addresses have none.
+    /// Returns the broadcast address for `ip`. IPv6 networks and networks of one or two addresses
+    /// have no default broadcast address.
     pub(crate) fn broadcast(&self, ip: IpAddr, wanted: Broadcast) -> Option<IpAddr> {
         let IpAddr::V4(ip) = ip else { return None };
         let hosts = |prefix: u8| u32::MAX.checked_shr(prefix.into()).filter(|hosts| *hosts > 1);
@@ -63,7 +67,7 @@ impl Place {
 }
 
 impl Wanted {
-    /// Reads the parameters.
+    /// Parses and validates the resource's parameters.
     pub(crate) fn read(call: &Call) -> Result<Self, Failure> {
         let wrong = |text: String| fail(OcfCode::NotConfigured, text);
         let Some(text) = call.parameter("ip") else {
@@ -89,7 +93,7 @@ impl Wanted {
             Some(number) if call.is_true("unique_clone_address") => plus(ip, number),
             _ => ip,
         };
-        // `netmask` is what older configurations call it
+        // Older configurations use the name `netmask`.
         let netmask = ["cidr_netmask", "netmask"]
             .into_iter()
             .find_map(|name| Some((name, call.parameter(name)?)));
@@ -135,13 +139,13 @@ impl Wanted {
         Ok(Self { ip, interface, prefix, broadcast, label, preferred, lvs, needs_carrier })
     }
 
-    /// Finds interface and prefix: as configured, else from the most specific directly
-    /// connected network.
+    /// Determines the interface and prefix length. Values that are not configured come from the
+    /// most specific directly connected network.
     pub(crate) fn place(&self) -> Result<Place, Failure> {
         if let Some(interface) = &self.interface
             && index(interface).is_none()
         {
-            // bans only this node: another one may have the interface
+            // This code bans only the local node, because another node may have the interface.
             return fail(
                 OcfCode::NotInstalled,
                 format!("nic={interface}: there is no such interface on this node"),
@@ -152,7 +156,7 @@ impl Wanted {
             Some((interface, network)) => {
                 Ok(Place { interface, prefix: self.prefix.unwrap_or(network), network })
             }
-            // an address outside of the interface's networks
+            // The address is outside the interface's networks.
             None if let (Some(interface), Some(prefix)) = (&self.interface, self.prefix) => {
                 Ok(Place { interface: interface.clone(), prefix, network: prefix })
             }
@@ -166,7 +170,8 @@ impl Wanted {
         }
     }
 
-    /// Returns the label the address gets on its interface.
+    /// Returns the label as `INTERFACE:LABEL`, or `None` if no label is configured or the address
+    /// is IPv6.
     pub(crate) fn full_label(&self, interface: &str) -> Result<Option<String>, Failure> {
         let Some(label) = self.label.as_ref().filter(|_| self.ip.is_ipv4()) else {
             return Ok(None);
@@ -184,7 +189,7 @@ impl Wanted {
     }
 }
 
-/// Returns an interface's number.
+/// Returns the kernel's index of an interface.
 pub(crate) fn index(interface: &str) -> Option<u32> {
     nix::net::if_::if_nametoindex(interface).ok()
 }
@@ -195,7 +200,7 @@ fn prefix(text: &str, ip: IpAddr) -> Option<u8> {
         return (prefix <= most).then_some(prefix);
     }
     let mask = text.parse::<Ipv4Addr>().ok().filter(|_| ip.is_ipv4())?.to_bits();
-    // Ones, then zeros.
+    // A valid netmask has all its one bits at the start.
     (mask.leading_ones() == mask.count_ones())
         .then(|| u8::try_from(mask.count_ones()).unwrap_or(most))
 }

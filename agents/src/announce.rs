@@ -1,5 +1,5 @@
-//! Telling the neighbours where an address is now: gratuitous ARP, and unsolicited neighbour
-//! advertisements for IPv6. Also asking whether somebody has it.
+//! Announces IP addresses with gratuitous ARP or IPv6 neighbour advertisements, and detects
+//! duplicate IPv4 addresses.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddrV6};
@@ -25,7 +25,8 @@ const ETHERTYPE_ARP: [u8; 2] = [0x08, 0x06];
 const REQUEST: u8 = 1;
 const REPLY: u8 = 2;
 
-/// Announces an address: once now, the other times from a process of our own when `background`.
+/// Announces an address `count` times. If `background` is set, a child process sends all
+/// announcements after the first.
 pub(crate) fn announce(name: &str, ip: IpAddr, count: u64, interval_ms: u64, background: bool) {
     if count == 0 {
         return;
@@ -54,7 +55,8 @@ pub(crate) fn announce(name: &str, ip: IpAddr, count: u64, interval_ms: u64, bac
     }
 }
 
-/// Announces those of the addresses that this host has, five times within a second. Blocks until then.
+/// Announces each of `addresses` that is assigned to this host five times. Blocks for about one
+/// second.
 pub fn announce_held(addresses: &[String]) {
     let wanted: Vec<IpAddr> = addresses.iter().filter_map(|text| text.parse().ok()).collect();
     for _ in 0..5 {
@@ -67,7 +69,7 @@ pub fn announce_held(addresses: &[String]) {
     }
 }
 
-/// Goes on announcing: the rest of what [`announce`] began.
+/// Sends the remaining announcements in the background process that [`announce`] started.
 pub(crate) fn continued(name: &str, ip: &str, count: &str, interval_ms: &str) -> OcfCode {
     let (Ok(ip), Ok(count), Ok(interval_ms)) = (ip.parse(), count.parse(), interval_ms.parse())
     else {
@@ -80,7 +82,7 @@ pub(crate) fn continued(name: &str, ip: &str, count: &str, interval_ms: &str) ->
 fn repeat(name: &str, ip: IpAddr, count: u64, interval_ms: u64) {
     for _ in 0..count {
         sleep(Duration::from_millis(interval_ms));
-        // Stopped meanwhile: it may be somebody else's by now.
+        // If the address was removed in the meantime, another host may own it now.
         let ours = interface::addresses()
             .is_ok_and(|all| all.iter().any(|a| a.ip == ip && a.interface == name));
         if !ours || once(name, ip).is_err() {
@@ -92,7 +94,7 @@ fn repeat(name: &str, ip: IpAddr, count: u64, interval_ms: u64) {
 fn once(name: &str, ip: IpAddr) -> io::Result<()> {
     let link = interface::link(name)?;
     let Some((link, mac)) = link.and_then(|link| link.addr().map(|mac| (link, mac))) else {
-        // Without hardware addresses (loopback, tunnels) nobody needs to be told.
+        // Interfaces without a hardware address, such as tunnels, need no announcement.
         return Ok(());
     };
     if mac == [0; 6] {
@@ -101,7 +103,7 @@ fn once(name: &str, ip: IpAddr) -> io::Result<()> {
     match ip {
         IpAddr::V4(ip) => {
             let socket = packet_socket()?;
-            // Some listen to requests only, some to replies only.
+            // Some hosts process only ARP requests, and others only ARP replies.
             for operation in [REQUEST, REPLY] {
                 send_arp(&socket, &link, &arp(operation, mac, ip, ip))?;
             }
@@ -121,7 +123,7 @@ fn send_arp(socket: &OwnedFd, link: &LinkAddr, frame: &[u8]) -> io::Result<()> {
     Ok(())
 }
 
-/// An Ethernet frame with an ARP packet, to everybody.
+/// Builds a broadcast Ethernet frame that contains an ARP packet.
 fn arp(operation: u8, mac: Mac, sender: Ipv4Addr, target: Ipv4Addr) -> Vec<u8> {
     let mut frame = Vec::with_capacity(42);
     frame.extend(BROADCAST);
@@ -135,8 +137,8 @@ fn arp(operation: u8, mac: Mac, sender: Ipv4Addr, target: Ipv4Addr) -> Vec<u8> {
     frame
 }
 
-/// Asks for a second whether somebody on this network has an IPv4 address; returns their
-/// hardware address.
+/// Sends an ARP probe for `ip` and waits up to one second. Returns the MAC address of another host
+/// that uses `ip`, if any.
 pub(crate) fn who_has(name: &str, ip: Ipv4Addr) -> io::Result<Option<String>> {
     let Some(link) = interface::link(name)? else { return Ok(None) };
     let Some(mac) = link.addr() else { return Ok(None) };
@@ -172,7 +174,7 @@ fn advertise(link: &LinkAddr, mac: Mac, ip: Ipv6Addr) -> io::Result<()> {
         socket2::Type::RAW,
         Some(socket2::Protocol::ICMPV6),
     )?;
-    // Neighbours take no advertisement that has passed a router.
+    // Receivers discard a neighbour advertisement unless its hop limit is 255.
     socket.set_multicast_hops_v6(255)?;
     socket.set_multicast_if_v6(index)?;
     socket.bind(&SocketAddrV6::new(ip, 0, 0, index).into())?;
@@ -182,7 +184,8 @@ fn advertise(link: &LinkAddr, mac: Mac, ip: Ipv6Addr) -> io::Result<()> {
     Ok(())
 }
 
-/// An unsolicited neighbour advertisement that overrides; the kernel fills in the checksum.
+/// Builds an unsolicited neighbour advertisement with the Override flag. The kernel fills in the
+/// checksum.
 fn advertisement(mac: Mac, ip: Ipv6Addr) -> Vec<u8> {
     let mut message = vec![136, 0, 0, 0, 0x20, 0, 0, 0];
     message.extend(ip.octets());

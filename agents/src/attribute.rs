@@ -1,11 +1,11 @@
-//! `attribute`: a node attribute that says whether the resource runs.
+//! The `attribute` agent, which sets a node attribute that shows whether the resource is running.
 
 use model::OcfCode;
 
 use crate::call::{Call, Failure};
 use crate::state::State;
 
-/// ocf:pacemaker:attribute.
+/// Runs an action of `ocf:pacemaker:attribute`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let state = State::of(call, "state", "/run/opa", ".state");
     match call.action.as_str() {

@@ -1,4 +1,4 @@
-//! One call of an agent: its action, its parameters, its way to say why it failed.
+//! The action, parameters and error reporting of one agent invocation.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,19 +9,20 @@ use std::time::Duration;
 
 use model::OcfCode;
 
-/// A failure with its reason, as status shows it.
+/// An OCF error code and the exit reason that the cluster status displays.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Failure {
     pub(crate) code: OcfCode,
     pub(crate) reason: String,
 }
 
-/// Fails with a reason.
+/// Returns an `Err` with the given OCF code and exit reason.
 pub(crate) fn fail<T>(code: OcfCode, reason: impl Into<String>) -> Result<T, Failure> {
     Err(Failure { code, reason: reason.into() })
 }
 
-/// Turns a system's refusal into a soft error that says what was tried.
+/// Converts an error to a generic OCF failure. The exit reason starts with the text that `what`
+/// returns.
 pub(crate) fn tried<T, E: fmt::Display>(
     result: Result<T, E>,
     what: impl FnOnce() -> String,
@@ -32,7 +33,7 @@ pub(crate) fn tried<T, E: fmt::Display>(
     })
 }
 
-/// What an agent was called with.
+/// The action and environment of one agent invocation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Call {
     pub(crate) action: String,
@@ -49,7 +50,7 @@ impl Call {
         Self { action: action.to_owned(), kind: kind.to_owned(), environment }
     }
 
-    /// Returns a parameter that was set to something.
+    /// Returns a resource parameter, or `None` if it is unset or empty.
     pub(crate) fn parameter(&self, name: &str) -> Option<&str> {
         let value = self.environment.get(&format!("OCF_RESKEY_{name}"))?;
         Some(value.as_str()).filter(|value| !value.is_empty())
@@ -76,7 +77,8 @@ impl Call {
         Ok(own)
     }
 
-    /// Returns the words of [`Self::node_parameter`]. Quotes work as in a shell, and nothing is expanded.
+    /// Splits the value of [`Self::node_parameter`] into words. Quotes work as in a shell, but
+    /// nothing is expanded.
     pub(crate) fn node_words(&self, name: &str) -> Result<Vec<String>, Failure> {
         split_words(name, &self.node_parameter(name)?.unwrap_or_default())
     }
@@ -89,17 +91,16 @@ impl Call {
         })
     }
 
-    /// Tells whether [`Self::node_parameter`] is one of OCF's words for yes.
+    /// Returns `true` if [`Self::node_parameter`] is an OCF true value such as `yes` or `1`.
     pub(crate) fn node_flag(&self, name: &str) -> Result<bool, Failure> {
         Ok(self.node_parameter(name)?.is_some_and(|value| is_yes(&value)))
     }
 
-    /// Returns a meta attribute.
     pub(crate) fn meta(&self, name: &str) -> Option<&str> {
         self.parameter(&format!("CRM_meta_{name}"))
     }
 
-    /// Returns a parameter that is a number, or its default.
+    /// Parses a numeric parameter. Returns `default` if the parameter is unset.
     pub(crate) fn number(&self, name: &str, default: u64) -> Result<u64, Failure> {
         match self.parameter(name) {
             None => Ok(default),
@@ -109,12 +110,12 @@ impl Call {
         }
     }
 
-    /// Tells whether a parameter is set to one of OCF's words for yes.
+    /// Returns `true` if the parameter is an OCF true value such as `yes` or `1`.
     pub(crate) fn is_true(&self, name: &str) -> bool {
         self.parameter(name).is_some_and(is_yes)
     }
 
-    /// Returns the resource's id.
+    /// Returns the resource ID, including any clone instance number.
     pub(crate) fn instance(&self) -> &str {
         self.environment.get("OCF_RESOURCE_INSTANCE").map_or("default", String::as_str)
     }
@@ -124,7 +125,7 @@ impl Call {
         self.instance().split(':').next().unwrap_or_default()
     }
 
-    /// Returns the node's name as the cluster knows it.
+    /// Returns the local node's name in the cluster. Falls back to the host name.
     pub(crate) fn node(&self) -> String {
         self.meta("on_node").map(str::to_owned).unwrap_or_else(|| {
             nix::unistd::gethostname()
@@ -133,12 +134,12 @@ impl Call {
         })
     }
 
-    /// Tells whether this call only asks whether a resource runs that nobody started.
+    /// Returns `true` if this call is a probe, which is a monitor with interval 0.
     pub(crate) fn is_probe(&self) -> bool {
         self.action == "monitor" && self.meta("interval").unwrap_or("0") == "0"
     }
 
-    /// Writes the environment to the file that parameter `envfile` names.
+    /// Writes the `OCF_*` variables to the file given by the `envfile` parameter, if that is set.
     pub(crate) fn dump_environment(&self) -> Result<(), Failure> {
         let Some(file) = self.parameter("envfile") else { return Ok(()) };
         let text: String = self
@@ -151,7 +152,7 @@ impl Call {
         tried(std::fs::write(file, text), || format!("cannot write envfile {file}"))
     }
 
-    /// Runs one of the cluster's tools; what it prints goes where our own output goes.
+    /// Runs a cluster tool, which inherits stdout and stderr. Returns `true` if the tool succeeds.
     pub(crate) fn tool(&self, program: &str, arguments: &[&str]) -> io::Result<bool> {
         let status = Command::new(program)
             .args(arguments)
@@ -164,7 +165,8 @@ impl Call {
 }
 
 impl Call {
-    /// Sets a node attribute; the cluster waits for further changes for as long as `dampen` says.
+    /// Sets a node attribute. `dampen` is the time that the cluster waits for further changes
+    /// before it acts.
     pub(crate) fn set_attribute(
         &self,
         name: &str,
@@ -179,9 +181,10 @@ impl Call {
         fail(OcfCode::UnknownError, format!("node attribute {name} could not be set to {value}"))
     }
 
-    /// Sets a node attribute that each monitor sets again.
+    /// Sets a node attribute that every monitor refreshes.
     ///
-    /// A monitor only logs a failure: the node daemon may be restarting, and that must not stop the resource.
+    /// During a monitor, a failure is only logged: the node daemon may be restarting, and that must
+    /// not stop the resource.
     pub(crate) fn refresh_attribute(&self, name: &str, value: &str) -> Result<(), Failure> {
         match self.set_attribute(name, value, None) {
             Err(failure) if self.action == "monitor" => note(&failure.reason),
@@ -190,7 +193,8 @@ impl Call {
         Ok(())
     }
 
-    /// Removes a node attribute. One that stays harms nobody who asks whether the resource runs.
+    /// Removes a node attribute. If `attrd_updater` reports a failure, it is only logged, because a
+    /// stale attribute does not affect the resource's state.
     pub(crate) fn remove_attribute(&self, name: &str) -> Result<(), Failure> {
         if !tried(self.tool("attrd_updater", &["-D", "-n", name]), no_updater)? {
             note(&format!("node attribute {name} could not be removed"));
@@ -214,13 +218,13 @@ fn no_updater() -> String {
     "attrd_updater cannot be run".to_owned()
 }
 
-/// Writes a line to the log of whoever runs us.
+/// Writes a line to stderr, which the executor logs.
 pub(crate) fn note(text: &str) {
-    // With nobody to read it there is nothing to be done about it.
+    // There is nowhere to report a failed write to stderr.
     let _unread = writeln!(io::stderr(), "{text}");
 }
 
-/// Waits; an agent has a process of its own and may.
+/// Blocks for `time`. Blocking is safe because each agent runs in its own process.
 pub(crate) fn sleep(time: Duration) {
     let until = std::time::Instant::now() + time;
     loop {
@@ -255,7 +259,7 @@ pub(crate) mod tests {
         assert_eq!(own("n1", "'a"), None);
     }
 
-    /// A call with parameters, as tests make them.
+    /// Creates a call with the given resource parameters.
     pub(crate) fn call(kind: &str, action: &str, parameters: &[(&str, &str)]) -> Call {
         let environment = parameters
             .iter()

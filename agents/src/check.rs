@@ -1,4 +1,5 @@
-//! `check`: tests a command, a link or a process, and keeps the result as a node attribute.
+//! The `check` agent, which tests a command, a network link or a process and stores the result in a
+//! node attribute.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
@@ -15,7 +16,7 @@ use crate::state::State;
 
 const STATE_PREFIX: &str = "/run/systole-check";
 
-/// Tells whether the check with this id runs on this node and passes.
+/// Returns `true` if the check resource `id` is running on this node and passing.
 pub(crate) fn passes(id: &str) -> bool {
     Memory::read(&State::at(format!("{STATE_PREFIX}-{id}")).read()).is_good
 }
@@ -25,7 +26,7 @@ pub(crate) fn has_result(id: &str) -> bool {
     State::at(format!("{STATE_PREFIX}-{id}")).exists()
 }
 
-/// ocf:systole:check.
+/// Runs an action of `ocf:systole:check`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let state = State::of(call, "state", STATE_PREFIX, "");
     match call.action.as_str() {
@@ -54,7 +55,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     }
 }
 
-/// What the attribute says, and how many results in a row said otherwise since.
+/// The published result of a check, and the number of consecutive results that have contradicted
+/// it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Memory {
     is_good: bool,
@@ -71,7 +73,8 @@ impl Memory {
         format!("{} {}", u8::from(self.is_good), self.others)
     }
 
-    /// Counts a result; `needed`: this many failures or successes in a row change the attribute.
+    /// Returns the state after one more result. `needed` holds the numbers of consecutive failures
+    /// and successes that change the published result.
     fn with(self, is_good: bool, needed: (u64, u64)) -> Self {
         if is_good == self.is_good {
             return Self { others: 0, ..self };
@@ -95,7 +98,7 @@ fn attribute(call: &Call) -> String {
 
 /// Stores and publishes a result. It is published each time, because a node can lose its attributes.
 fn record(call: &Call, state: &State, memory: Memory) -> Result<OcfCode, Failure> {
-    // First the file: the actions that the attribute causes may read it.
+    // Write the file first, because actions that the attribute change triggers may read it.
     state.replace(&memory.text())?;
     call.refresh_attribute(&attribute(call), if memory.is_good { "1" } else { "0" })?;
     Ok(OcfCode::Ok)
@@ -115,7 +118,7 @@ enum Test {
         min: usize,
         max: usize,
     },
-    /// The parameters name only other nodes.
+    /// No test, because the parameters have values only for other nodes.
     Nothing,
 }
 
@@ -127,7 +130,8 @@ impl Test {
             return fail(OcfCode::NotConfigured, reason);
         }
         if let Some(line) = call.node_parameter("command")? {
-            // The line is not an argument of the shell, or `pgrep -f` would find the shell itself.
+            // Pass the command in a variable. If it were a shell argument, `pgrep -f` would match
+            // the shell itself.
             let mut command = Command::new("/bin/sh");
             command.args(["-c", "eval \"$_L\""]).env("_L", line);
             command.stdin(Stdio::null()).stdout(Stdio::null()).process_group(0);
@@ -151,7 +155,7 @@ impl Test {
         })
     }
 
-    /// Returns the reason why the test fails, if it does.
+    /// Runs the test. Returns the reason for a failure, or `None` if the test passes.
     fn problem(self) -> Result<Option<String>, Failure> {
         Ok(match self {
             Self::Command { mut command, timeout } => {
@@ -184,7 +188,7 @@ impl Test {
     }
 }
 
-/// Runs the test once, and tells whether it passed.
+/// Runs the test once and returns `true` if it passes.
 fn run(call: &Call) -> Result<bool, Failure> {
     let problem = Test::of(call)?.problem()?;
     if let Some(problem) = &problem {

@@ -1,4 +1,4 @@
-//! Runs the administrator's own commands: as a chosen user, and with a time limit.
+//! Runs user-configured commands as a given user and with a timeout.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, ExitStatus};
@@ -32,7 +32,7 @@ pub(crate) fn set_user(command: &mut Command, names: &[String]) -> Result<(), Fa
     Ok(())
 }
 
-/// Waits for a child. Returns `None` if it still runs at the deadline.
+/// Waits for a child to exit. Returns `None` if it is still running at the deadline.
 pub(crate) fn wait_until(child: &mut Child, deadline: Instant) -> Option<ExitStatus> {
     let mut pause = Duration::from_millis(1);
     loop {
@@ -44,7 +44,7 @@ pub(crate) fn wait_until(child: &mut Child, deadline: Instant) -> Option<ExitSta
     }
 }
 
-/// Ends a child that leads a process group, with all processes of that group.
+/// Terminates the process group that `child` leads, first with SIGTERM and then with SIGKILL.
 pub(crate) fn terminate(child: &mut Child) {
     let Ok(group) = i32::try_from(child.id()).map(Pid::from_raw) else { return };
     for signal in [Signal::SIGTERM, Signal::SIGKILL] {

@@ -1,5 +1,5 @@
-//! `ClusterMon`: keeps a `crm_mon` in the background, which writes the state of the cluster to an HTML
-//! file and can call a program when something happens.
+//! The `ClusterMon` agent, which runs `crm_mon` in the background. `crm_mon` writes the cluster
+//! status to an HTML file and can run a program on events.
 
 use std::fs;
 
@@ -10,7 +10,7 @@ use nix::unistd::Pid;
 
 use crate::call::{Call, Failure, fail, sleep, tried};
 
-/// ocf:pacemaker:ClusterMon.
+/// Runs an action of `ocf:pacemaker:ClusterMon`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let file = |parameter: &str, ending: &str| match call.parameter(parameter) {
         Some(file) => file.to_owned(),
@@ -22,9 +22,10 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "start" => start(call, &pid_file, &file("htmlfile", "html")),
         "stop" => {
             while let Some(pid) = running(&pid_file) {
-                // the executor ends a stop that takes too long
+                // This loop needs no timeout, because the executor kills a stop that takes too
+                // long.
                 match kill(pid, Signal::SIGTERM) {
-                    // it has just ended by itself
+                    // The process has just exited.
                     Err(Errno::ESRCH) => break,
                     told => tried(told, || "cannot end crm_mon".to_owned())?,
                 }
@@ -45,15 +46,16 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     }
 }
 
-/// Returns the `crm_mon` whose number the file has.
+/// Returns the PID in `pid_file` if it belongs to a running `crm_mon`.
 fn running(pid_file: &str) -> Option<Pid> {
     let pid: i32 = fs::read_to_string(pid_file).ok()?.trim().parse().ok().filter(|pid| *pid > 1)?;
-    // after a crash another program may have the number
+    // After a crash, another program may have reused the PID.
     let line = fs::read(format!("/proc/{pid}/cmdline")).ok()?;
     line.windows(7).any(|word| word == b"crm_mon").then(|| Pid::from_raw(pid))
 }
 
-/// Seconds between two looks: small numbers are seconds in old guides, others are milliseconds.
+/// Returns the refresh interval in seconds. An `update` value below 1000 means seconds, as in old
+/// guides. Larger values mean milliseconds.
 fn seconds(call: &Call) -> Result<u64, Failure> {
     let update = call.number("update", 15_000)?;
     Ok(if update < 1000 { update.max(1) } else { update / 1000 })

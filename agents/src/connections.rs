@@ -1,11 +1,12 @@
-//! `connections`: has the kernels of directors tell each other of their connections.
+//! The `connections` agent, which synchronises the kernel's IPVS connection table between
+//! directors.
 
 use ::director::Synchronisation;
 use model::OcfCode;
 
 use crate::call::{Call, Failure, fail};
 
-/// ocf:systole:connections.
+/// Runs an action of `ocf:systole:connections`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let failed = |why: String| fail(OcfCode::UnknownError, why);
     match call.action.as_str() {
@@ -14,7 +15,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "monitor" | "status" => match wanted(call).map(|wanted| wanted.is_running()) {
             Ok(Ok(true)) => Ok(OcfCode::Ok),
             Ok(Err(why)) => failed(why),
-            // what could not be started does not run
+            // A resource with invalid parameters cannot have been started.
             Ok(Ok(false)) | Err(_) => Ok(OcfCode::NotRunning),
         },
         "validate-all" => {

@@ -1,4 +1,5 @@
-//! `director`: balances connections to a virtual address over real servers that it checks.
+//! The `director` agent, which checks the health of real servers and balances connections to a
+//! virtual address across them.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +9,10 @@ use model::OcfCode;
 
 use crate::call::{Call, Failure, fail};
 
-/// The words behind which this program finds the work of a director.
+/// The subcommand of `systole agent` that runs the director process.
 pub(crate) const WORK: &str = "balance";
 
-/// ocf:systole:director.
+/// Runs an action of `ocf:systole:director`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let id = call.instance().split(':').next().unwrap_or_default();
     let parameters = || -> BTreeMap<String, String> {
@@ -30,7 +31,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "validate-all" => {
             done(service::validate(&parameters()).map(drop))?;
             match service::validate_here(&parameters()) {
-                // another host may be able to
+                // This code bans only the local node, because the parameters may work on another
+                // node.
                 Err(Refusal::Parameters(why)) => fail(OcfCode::NotInstalled, why),
                 other => done(other.map(drop)),
             }

@@ -1,4 +1,5 @@
-//! `Dummy`: remembers whether it runs, and can be slow or report a false failure.
+//! The `Dummy` agent, which only records whether it is running. It can simulate delays and
+//! failures.
 
 use std::time::Duration;
 
@@ -7,12 +8,12 @@ use model::OcfCode;
 use crate::call::{Call, Failure, fail, sleep};
 use crate::state::State;
 
-/// ocf:heartbeat:Dummy.
+/// Runs an action of `ocf:heartbeat:Dummy`.
 pub(crate) fn heartbeat(call: &Call) -> Result<OcfCode, Failure> {
     act(call, &State::of(call, "state", "/run/resource-agents/Dummy", ".state"))
 }
 
-/// ocf:pacemaker:Dummy.
+/// Runs an action of `ocf:pacemaker:Dummy`.
 pub(crate) fn pacemaker(call: &Call) -> Result<OcfCode, Failure> {
     call.dump_environment()?;
     sleep(Duration::from_secs(call.number("op_sleep", 0)?));

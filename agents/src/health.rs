@@ -1,5 +1,7 @@
-//! `HealthCPU` and `HealthIOWait`: a node attribute that is green, yellow or red by what the
-//! processors did since the last monitor. The property `node-health-strategy` says what follows.
+//! The `HealthCPU` and `HealthIOWait` agents, which set a node attribute to green, yellow or red
+//! based on CPU usage since the last monitor.
+//!
+//! The cluster property `node-health-strategy` determines the effect.
 
 use std::fs;
 
@@ -8,23 +10,23 @@ use model::OcfCode;
 use crate::call::{Call, Failure, fail, sleep, tried};
 use crate::state::State;
 
-/// Less than this says little; the kernel counts in hundredths of a second.
+/// The minimum number of clock ticks (1/100 s each) for a meaningful measurement.
 const TICKS_MIN: u64 = 20;
 
-/// What is measured, and what it means.
+/// A CPU metric with its node attribute and default thresholds.
 struct Measure {
     attribute: &'static str,
     state: &'static str,
-    /// Where `/proc/stat` has it in the line of all processors.
+    /// The index of the metric among the numbers in the `cpu` line of `/proc/stat`.
     column: usize,
     yellow: u64,
     red: u64,
-    /// A value below the limits is bad, instead of one above them.
+    /// `true` if values below the thresholds are bad, `false` if values above them are.
     is_bad_below: bool,
     dampening: &'static str,
 }
 
-/// ocf:pacemaker:HealthCPU: how idle the processors are.
+/// Runs an action of `ocf:pacemaker:HealthCPU`, which measures CPU idle time.
 pub(crate) fn processors(call: &Call) -> Result<OcfCode, Failure> {
     let measure = Measure {
         attribute: "#health-cpu",
@@ -38,7 +40,7 @@ pub(crate) fn processors(call: &Call) -> Result<OcfCode, Failure> {
     act(call, &measure)
 }
 
-/// ocf:pacemaker:HealthIOWait: how long the processors waited for disks.
+/// Runs an action of `ocf:pacemaker:HealthIOWait`, which measures I/O wait time.
 pub(crate) fn waiting(call: &Call) -> Result<OcfCode, Failure> {
     let measure = Measure {
         attribute: "#health-iowait",
@@ -61,7 +63,8 @@ fn act(call: &Call, measure: &Measure) -> Result<OcfCode, Failure> {
             state.write(&counted()?)?;
             Ok(OcfCode::Ok)
         }
-        // the attribute stays: without it the node would look well, and all would come back to it
+        // Keep the attribute. Without it the node would appear healthy, and resources would move
+        // back.
         "stop" => {
             state.remove()?;
             Ok(OcfCode::Ok)
@@ -78,7 +81,7 @@ fn act(call: &Call, measure: &Measure) -> Result<OcfCode, Failure> {
                 measured = percent(&before, &now, measure.column);
             }
             state.write(&now)?;
-            // what was not measured says nothing against this node
+            // A missing measurement does not mean that the node is unhealthy.
             let Some(percent) = measured else { return Ok(OcfCode::Ok) };
             let colour = colour(percent, limits(call, measure)?, measure.is_bad_below);
             let dampening = call.parameter("dampening").unwrap_or(measure.dampening);
@@ -95,7 +98,7 @@ fn act(call: &Call, measure: &Measure) -> Result<OcfCode, Failure> {
     }
 }
 
-/// The limits for yellow and red.
+/// Returns the yellow and red thresholds in percent.
 fn limits(call: &Call, measure: &Measure) -> Result<(u64, u64), Failure> {
     let (yellow, red) =
         (call.number("yellow_limit", measure.yellow)?, call.number("red_limit", measure.red)?);
@@ -111,15 +114,17 @@ fn limits(call: &Call, measure: &Measure) -> Result<(u64, u64), Failure> {
     )
 }
 
-/// What the kernel counted for all processors.
+/// Returns the line of `/proc/stat` that has the totals for all CPUs.
 fn counted() -> Result<String, Failure> {
     let text = tried(fs::read_to_string("/proc/stat"), || "cannot read /proc/stat".to_owned())?;
     Ok(text.lines().next().unwrap_or_default().to_owned())
 }
 
-/// How much of the time between two counts went into one column; nothing where it was too short.
+/// Returns the percentage of CPU time spent in `column` between two samples, or `None` if the
+/// samples are too close together or invalid.
 fn percent(before: &str, now: &str, column: usize) -> Option<u64> {
-    // user, nice, system, idle, iowait, irq, softirq, steal; guests are in user already
+    // The columns are user, nice, system, idle, iowait, irq, softirq and steal. Guest time is
+    // already included in user.
     let numbers = |line: &str| -> Vec<u64> {
         line.split_whitespace().skip(1).take(8).filter_map(|word| word.parse().ok()).collect()
     };
@@ -152,7 +157,7 @@ mod tests {
         assert_eq!(percent(before, now, 4), Some(10));
         assert_eq!(percent(before, before, 3), None);
         assert_eq!(percent("", now, 3), None);
-        // after a reboot the counts begin again
+        // The counters restart after a reboot.
         assert_eq!(percent(now, before, 3), None);
     }
 

@@ -1,4 +1,5 @@
-//! `ifspeed`: keeps the speed of a network interface as a node attribute, for rules to use.
+//! The `ifspeed` agent, which stores the speed of a network interface in a node attribute for use
+//! in rules.
 
 use std::fs;
 use std::path::Path;
@@ -9,13 +10,13 @@ use crate::call::{Call, Failure, fail, tried};
 use crate::interface;
 use crate::state::State;
 
-/// Where the kernel tells of interfaces.
+/// The sysfs directory of the network interfaces.
 const INTERFACES: &str = "/sys/class/net";
 
-/// Interfaces stand on others (a bridge on a bond on cables), but never so deep.
+/// The recursion limit for stacked interfaces, such as a bridge on top of a bond.
 const DEPTH_MAX: u32 = 8;
 
-/// ocf:pacemaker:ifspeed.
+/// Runs an action of `ocf:pacemaker:ifspeed`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let state = State::of(call, "state", "/run/ifspeed", ".state");
     let name = call.parameter("name").unwrap_or("ifspeed");
@@ -51,7 +52,7 @@ fn tell(call: &Call, name: &str) -> Result<OcfCode, Failure> {
     Ok(OcfCode::Ok)
 }
 
-/// Returns the interface that is meant, by its name or by an address that it has.
+/// Returns the name of the interface that the `iface` or `ip` parameter selects.
 fn interface(call: &Call) -> Result<String, Failure> {
     let name = match (call.parameter("iface"), call.parameter("ip")) {
         (Some(name), _) => name.to_owned(),
@@ -75,7 +76,7 @@ fn interface(call: &Call) -> Result<String, Failure> {
     fail(OcfCode::NotInstalled, format!("there is no interface {name}"))
 }
 
-/// Returns the megabits a second that an interface can carry now.
+/// Returns the current speed of an interface in Mbit/s.
 fn speed(interfaces: &Path, name: &str, ports: Option<&[&str]>, depth: u32) -> u64 {
     let place = interfaces.join(name);
     let read = |file: &str| {
@@ -91,9 +92,9 @@ fn speed(interfaces: &Path, name: &str, ports: Option<&[&str]>, depth: u32) -> u
         let members = members.split_whitespace().map(of);
         return match read("bonding/mode").split(' ').next() {
             Some("active-backup") => of(&active),
-            // every port sends the same
+            // In broadcast mode, every port sends the same data.
             Some("broadcast") => members.max().unwrap_or(0),
-            // what several ports carry together is less than their sum
+            // The throughput of a bond is less than the sum of its ports.
             _ => members.sum::<u64>() * 8 / 10,
         };
     }
@@ -103,7 +104,7 @@ fn speed(interfaces: &Path, name: &str, ports: Option<&[&str]>, depth: u32) -> u
         let root = read("bridge/root_id");
         let counts = |port: &String| {
             let about = |file: &str| read(&format!("brif/{port}/{file}"));
-            // 3 = forwarding
+            // Port state 3 means forwarding.
             about("state") == "3"
                 && match ports {
                     Some(ports) => ports.contains(&port.as_str()),
@@ -112,7 +113,7 @@ fn speed(interfaces: &Path, name: &str, ports: Option<&[&str]>, depth: u32) -> u
         };
         return all.filter(counts).map(|port| of(&port)).sum();
     }
-    // -1 where the speed is not known
+    // The kernel reports an unknown speed as -1, which becomes 0 here.
     read("speed").parse().unwrap_or(0)
 }
 
@@ -121,7 +122,7 @@ mod tests {
     use super::*;
     use crate::call::tests::call;
 
-    /// Writes what the kernel would tell.
+    /// Creates fake sysfs files under `root`.
     fn tells(root: &Path, files: &[(&str, &str)]) {
         for (file, text) in files {
             let path = root.join(file);

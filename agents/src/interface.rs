@@ -1,4 +1,4 @@
-//! What the kernel says about interfaces, their addresses and directly connected networks.
+//! Queries the kernel for network interfaces, their addresses and directly connected networks.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -12,14 +12,14 @@ pub(crate) struct Assigned {
     pub(crate) interface: String,
     pub(crate) ip: IpAddr,
     pub(crate) prefix: u8,
-    /// The whole label, as `eth0:web`.
+    /// The full label, such as `eth0:web`.
     pub(crate) label: Option<String>,
-    /// The interface is up and has a carrier.
+    /// `true` if the interface is up and has a carrier.
     pub(crate) has_carrier: bool,
 }
 
 impl Assigned {
-    /// Tells whether `ip` is in the network of this address.
+    /// Returns `true` if `ip` is in the same network as this address.
     pub(crate) fn covers(&self, ip: IpAddr) -> bool {
         contains(self.ip, self.prefix, ip)
     }
@@ -27,7 +27,7 @@ impl Assigned {
 
 const CARRIER: InterfaceFlags = InterfaceFlags::IFF_UP.union(InterfaceFlags::IFF_LOWER_UP);
 
-/// Tells whether an interface is up and has a carrier.
+/// Returns `true` if the interface is up and has a carrier.
 pub(crate) fn has_carrier(interface: &str) -> std::io::Result<bool> {
     Ok(getifaddrs()?
         .any(|entry| entry.interface_name == interface && entry.flags.contains(CARRIER)))
@@ -49,7 +49,7 @@ pub(crate) fn addresses() -> std::io::Result<Vec<Assigned>> {
             Some(IpAddr::V6(mask)) => mask.to_bits().count_ones(),
             None => 0,
         };
-        // IPv4 addresses come under their label, as eth0:web.
+        // IPv4 addresses are listed under their label, such as `eth0:web`.
         let interface = entry.interface_name.split(':').next().unwrap_or_default().to_owned();
         let prefix = u8::try_from(prefix).unwrap_or(0);
         let has_carrier = entry.flags.contains(CARRIER);
@@ -66,7 +66,8 @@ pub(crate) fn link(interface: &str) -> std::io::Result<Option<LinkAddr>> {
         .find_map(|entry| entry.address.as_ref().and_then(|a| a.as_link_addr().copied())))
 }
 
-/// Returns the most specific directly connected network of an address: interface and prefix.
+/// Returns the interface and prefix length of the most specific directly connected network that
+/// contains `ip`. `only` restricts the search to one interface.
 pub(crate) fn route(ip: IpAddr, only: Option<&str>) -> std::io::Result<Option<(String, u8)>> {
     let routes = match ip {
         IpAddr::V4(_) => parse_ipv4_routes(&std::fs::read_to_string("/proc/self/net/route")?),
@@ -88,7 +89,7 @@ fn best_route(routes: &[Connected], ip: IpAddr, only: Option<&str>) -> Option<(S
         .iter()
         .filter(|route| only.is_none_or(|only| only == route.interface))
         .filter(|route| contains(route.network, route.prefix, ip))
-        // Of equals the first: the kernel lists the preferred one first.
+        // On a tie, choose the first route, because the kernel lists the preferred route first.
         .rev()
         .max_by_key(|route| route.prefix)
         .map(|route| (route.interface.clone(), route.prefix))
@@ -113,7 +114,8 @@ fn parse_ipv4_routes(text: &str) -> Vec<Connected> {
     text.lines().skip(1).filter_map(parse_ipv4_route).collect()
 }
 
-/// `Iface Destination Gateway Flags RefCnt Use Metric Mask …`, numbers in the machine's order.
+/// Parses a line of `/proc/net/route`: `Iface Destination Gateway Flags RefCnt Use Metric Mask …`.
+/// Addresses are printed as native-endian hex numbers.
 fn parse_ipv4_route(line: &str) -> Option<Connected> {
     let words: Vec<&str> = line.split_whitespace().collect();
     let [interface, destination, gateway, _, _, _, _, mask, ..] = words.as_slice() else {
@@ -121,7 +123,7 @@ fn parse_ipv4_route(line: &str) -> Option<Connected> {
     };
     let number = |text: &str| u32::from_str_radix(text, 16).ok().map(u32::from_be);
     let prefix = u8::try_from(number(mask)?.count_ones()).ok()?;
-    // A default route reaches everything and says nothing of the network.
+    // A default route matches every address, so it does not identify a network.
     if number(gateway)? != 0 || prefix == 0 {
         return None;
     }
@@ -133,7 +135,9 @@ fn parse_ipv6_routes(text: &str) -> Vec<Connected> {
     text.lines().filter_map(parse_ipv6_route).collect()
 }
 
-/// `destination prefix source prefix next-hop metric refcnt use flags interface`, in hex.
+/// Parses a line of `/proc/net/ipv6_route`:
+/// `destination prefix source prefix next-hop metric refcnt use flags interface`. Numbers are in
+/// hex.
 fn parse_ipv6_route(line: &str) -> Option<Connected> {
     const LOCAL: u32 = 0x8000_0000;
     /// The metric of the route that the kernel adds with an address.
@@ -149,7 +153,7 @@ fn parse_ipv6_route(line: &str) -> Option<Connected> {
     if address(gateway)? != 0 || flags & LOCAL != 0 || prefix == 0 || *interface == "lo" {
         return None;
     }
-    // The route of a /128 address says where that address is, not where its network is.
+    // The kernel's route for a /128 address does not identify the network of that address.
     if prefix == 128 && *metric == KERNEL_METRIC {
         return None;
     }
@@ -157,18 +161,18 @@ fn parse_ipv6_route(line: &str) -> Option<Connected> {
     Some(Connected { interface: (*interface).to_owned(), network, prefix })
 }
 
-/// How far an IPv6 address is usable.
+/// The state of duplicate address detection (DAD) for an IPv6 address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tentative {
-    /// The kernel still asks whether somebody else has it.
+    /// Detection is still in progress.
     Asking,
-    /// Somebody else has it.
+    /// Another host uses the address.
     Duplicate,
-    /// It is ours.
+    /// The address is not tentative and can be used.
     No,
 }
 
-/// Tells how far an IPv6 address is usable.
+/// Returns the state of duplicate address detection for an IPv6 address.
 pub(crate) fn tentative(ip: Ipv6Addr, interface: &str) -> std::io::Result<Tentative> {
     Ok(parse_tentative(&std::fs::read_to_string("/proc/self/net/if_inet6")?, ip, interface))
 }

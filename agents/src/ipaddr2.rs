@@ -1,4 +1,4 @@
-//! `IPaddr2`: an address that moves between nodes.
+//! The `IPaddr2` agent, which manages a floating IP address.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -17,7 +17,7 @@ use crate::state::State;
 
 const LOOPBACK: &str = "lo";
 
-/// ocf:heartbeat:IPaddr2.
+/// Runs an action of `ocf:heartbeat:IPaddr2`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     enter_namespace(call)?;
     match call.action.as_str() {
@@ -32,7 +32,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     }
 }
 
-/// Parameters that say where the address is, or only matter when it is set.
+/// The parameters that do not require running the agent for a monitor. They either locate the
+/// address or apply only when it is added.
 const PLAIN: [&str; 18] = [
     "ip",
     "nic",
@@ -54,18 +55,21 @@ const PLAIN: [&str; 18] = [
     "OCF_CHECK_LEVEL",
 ];
 
-/// So long a look at the node's addresses is good for all monitors: one costs more with each address.
+/// The lifetime of the cached address list. Monitors share the list because reading it gets slower
+/// with each address.
 const GOOD_FOR: Duration = Duration::from_millis(250);
 
-/// The addresses of this node as last seen.
+/// A cache of this node's IP addresses.
 #[derive(Debug, Default)]
 pub struct Addresses {
     seen: Option<(Instant, Vec<Assigned>)>,
 }
 
 impl Addresses {
-    /// Tells whether the address of a resource is certainly where it belongs, which a monitor can say
-    /// without an agent. Where this is not certain, or the parameters want more, the agent has to look.
+    /// Returns `true` if the resource's address is known to be assigned correctly, so that a
+    /// monitor need not run the agent.
+    ///
+    /// Returns `false` if that is uncertain or if the parameters require further checks.
     pub fn has(&mut self, parameters: &BTreeMap<String, String>) -> bool {
         let is_plain = |(name, value): (&String, &String)| {
             name.starts_with("CRM_meta_") || PLAIN.contains(&name.as_str()) || value.is_empty()
@@ -97,9 +101,10 @@ impl Addresses {
     }
 }
 
-/// Returns the interface whose other addresses have the most specific network of `ip`, if there is only one.
+/// Returns the interface that has another address in the most specific network containing `ip`.
+/// Returns `None` unless exactly one interface qualifies.
 ///
-/// The executor does not read the routing table, which can be huge.
+/// This spares the executor from reading the routing table, which can be huge.
 fn nearest_interface(all: &[Assigned], ip: IpAddr) -> Option<&str> {
     let others = || all.iter().filter(|other| other.ip != ip && other.covers(ip));
     let best = others().max_by_key(|other| other.prefix)?;
@@ -125,20 +130,22 @@ fn read_addresses() -> Result<Vec<Assigned>, Failure> {
     tried(interface::addresses(), || "the node's addresses cannot be read".to_owned())
 }
 
-/// Returns a file in which the start keeps a fact for later actions.
+/// Returns the state file in which the start action saves `fact` for later actions.
 fn record(call: &Call, wanted: &Wanted, fact: &str) -> State {
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
     let directory = paths.resource_agents_run_dir();
-    // if this fails, writing the file reports it
+    // If this fails, the later write reports the error.
     let _exists = std::fs::create_dir_all(&directory);
     let namespace = call.parameter("network_namespace").unwrap_or_default();
     State::at(directory.join(format!("IPaddr2-{namespace}-{}.{fact}", wanted.ip)))
 }
 
-/// Returns the resource's address where it is assigned. The same address on another interface is not the resource's.
+/// Returns the assignments of the resource's address. The same address on an unrelated interface is
+/// ignored.
 ///
-/// Without `nic`, the routes give the interface. The interface of the start counts too, because its routes can vanish.
-/// With neither a route nor a record, as after a start by an earlier version, any interface but the loopback counts.
+/// Without `nic`, the routing table determines the interface. The interface recorded at start also
+/// counts, because its routes can disappear. If there is neither a route nor a record, as after a
+/// start by an earlier version, every interface except loopback counts.
 fn served(call: &Call, wanted: &Wanted) -> Result<Vec<Assigned>, Failure> {
     let mut found = read_addresses()?;
     found.retain(|assigned| is_wanted(wanted, assigned));
@@ -162,7 +169,8 @@ fn served(call: &Call, wanted: &Wanted) -> Result<Vec<Assigned>, Failure> {
     Ok(found)
 }
 
-/// Records the interface of a resource without `nic`. A full /run must not fail the action.
+/// Records the interface of a resource without `nic`. Errors are only logged, because a full `/run`
+/// must not fail the action.
 fn record_interface(call: &Call, wanted: &Wanted, interface: &str) {
     if wanted.interface.is_some() {
         return;
@@ -189,7 +197,8 @@ fn no_carrier<T>(interface: &str) -> Result<T, Failure> {
 }
 
 fn wait_for_carrier(wanted: &Wanted, interface: &str) -> Result<(), Failure> {
-    /// An Ethernet link that was just set up negotiates for some seconds.
+    /// The time to wait for a carrier. Ethernet negotiation takes a few seconds after a link is set
+    /// up.
     const CARRIER_TIMEOUT: Duration = Duration::from_secs(5);
     let deadline = Instant::now() + CARRIER_TIMEOUT;
     let has_carrier = || {
@@ -217,7 +226,7 @@ fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
         return fail(OcfCode::UnknownError, format!("interface {interface} has just gone"));
     };
     let label = wanted.full_label(interface)?;
-    // The kernel keeps an IPv6 address once on an interface, whatever its prefix.
+    // The kernel allows an IPv6 address only once per interface, regardless of its prefix length.
     let is_in_the_way = |other: &Assigned| other.ip == wanted.ip && other.interface == interface;
     if wanted.ip.is_ipv6() && read_addresses()?.iter().any(is_in_the_way) {
         let reason = format!("{} is on {interface} already, with another prefix length", wanted.ip);
@@ -257,7 +266,7 @@ fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
     tried(netlink::add(&address), || {
         format!("{}/{} cannot be added to {interface}", wanted.ip, place.prefix)
     })?;
-    // Without a carrier the kernel does not begin the detection.
+    // Without a carrier, the kernel does not start duplicate address detection.
     if wanted.needs_carrier || interface::has_carrier(interface).unwrap_or(true) {
         wait_for_duplicate_detection(wanted.ip, &place)?;
     }
@@ -267,8 +276,8 @@ fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
     Ok(OcfCode::Ok)
 }
 
-/// Refuses InfiniBand: its ARP messages have another format, and an address that is not announced after a failover
-/// goes on being looked for at the old node.
+/// Rejects InfiniBand interfaces. They use a different ARP format, so the address could not be
+/// announced, and clients would keep using the old node after a failover.
 fn check_link(place: &Place) -> Result<(), Failure> {
     const INFINIBAND: u16 = 32;
     let name = &place.interface;
@@ -282,9 +291,10 @@ fn check_link(place: &Place) -> Result<(), Failure> {
     Ok(())
 }
 
-/// An IPv6 address is of no use before the kernel has asked whether somebody else has it.
+/// Waits for IPv6 duplicate address detection to finish. The address is unusable until then.
 fn wait_for_duplicate_detection(ip: IpAddr, place: &Place) -> Result<(), Failure> {
-    /// The kernel asks once a second, once by default; interfaces may be slow to come up.
+    /// The timeout for duplicate address detection. Detection takes one second by default, but
+    /// interfaces can be slow to come up.
     const PATIENCE: Duration = Duration::from_secs(15);
     let IpAddr::V6(v6) = ip else { return Ok(()) };
     let until = Instant::now() + PATIENCE;
@@ -315,7 +325,7 @@ fn wait_for_duplicate_detection(ip: IpAddr, place: &Place) -> Result<(), Failure
 }
 
 fn stop(call: &Call) -> Result<OcfCode, Failure> {
-    // An address that cannot be read was never added.
+    // An address with invalid parameters was never added.
     let wanted = match Wanted::read(call) {
         Ok(wanted) => wanted,
         Err(failure) if call.parameter("ip").is_some() => {
@@ -331,7 +341,7 @@ fn stop(call: &Call) -> Result<OcfCode, Failure> {
             format!("{} cannot be removed from {}", assigned.ip, assigned.interface)
         })?;
     }
-    // A failed stop has the node fenced, which a leftover file is not worth.
+    // A failed stop causes fencing, so a leftover file is only logged.
     if wanted.interface.is_none()
         && let Err(failure) = record(call, &wanted, "interface").remove()
     {
@@ -343,7 +353,8 @@ fn stop(call: &Call) -> Result<OcfCode, Failure> {
     Ok(OcfCode::Ok)
 }
 
-/// Removes `ip` from the loopback interface, and records its prefix and label, or `none`, for the stop.
+/// Removes `ip` from the loopback interface. Records its prefix and label, or `none`, so that the
+/// stop action can restore it.
 fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
     let Some(number) = index(LOOPBACK) else { return Ok(()) };
     for assigned in read_addresses()?.iter().filter(|a| a.ip == ip && a.interface == LOOPBACK) {
@@ -353,7 +364,7 @@ fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
             format!("{ip} cannot be taken from the loopback interface")
         })?;
     }
-    // A full /run must not prevent a failover.
+    // A full `/run` must not prevent a failover.
     if !record.exists()
         && let Err(failure) = record.write("none")
     {
@@ -362,9 +373,9 @@ fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Puts `ip` back on the loopback interface if the start took it from there.
+/// Restores `ip` on the loopback interface if the start action removed it from there.
 ///
-/// Earlier versions write no record, and always put back a host address.
+/// Earlier versions write no record. In that case a host address is restored, as those versions do.
 fn return_to_loopback(ip: IpAddr, record: &State, was_served: bool) -> Result<(), Failure> {
     let taken = if was_served && !record.exists() {
         format!("{} {LOOPBACK}", if ip.is_ipv4() { 32 } else { 128 })
@@ -386,7 +397,7 @@ fn return_to_loopback(ip: IpAddr, record: &State, was_served: bool) -> Result<()
 fn monitor(call: &Call) -> Result<OcfCode, Failure> {
     let wanted = match Wanted::read(call) {
         Ok(wanted) => wanted,
-        // A probe of a bad configuration finds nothing running, which is the truth.
+        // A resource with invalid parameters cannot be running, so the probe reports it as stopped.
         Err(failure) if call.is_probe() && call.parameter("ip").is_some() => {
             note(&failure.reason);
             return Ok(OcfCode::NotRunning);

@@ -1,9 +1,8 @@
-//! Our own OCF agents, for nodes where the distribution's are not installed, and systemd's units.
+//! Built-in OCF agents for nodes without the distribution's agents, and support for systemd units.
 //!
-//! One program holds them all: `systole agent ocf:heartbeat:IPaddr2 start`, with the
-//! parameters in the environment as for any OCF agent. An installed agent of the same name
-//! always goes before ours; who runs them sees to that. `systole agent systemd:nginx start`
-//! starts a unit.
+//! An agent runs as `systole agent ocf:heartbeat:IPaddr2 start` and reads its parameters from the
+//! environment, like any OCF agent. The caller must prefer an installed agent of the same name.
+//! `systole agent systemd:nginx start` starts a unit.
 
 mod address;
 mod alert;
@@ -42,7 +41,7 @@ pub use announce::{announce_held, arp_claimant};
 use call::{Call, Failure};
 pub use ipaddr2::Addresses;
 
-/// One of our agents.
+/// A built-in OCF agent.
 #[derive(Clone, Copy, Debug)]
 struct Agent {
     provider: &'static str,
@@ -168,12 +167,12 @@ const AGENTS: [Agent; 19] = [
     },
 ];
 
-/// Returns the metadata of one of our agents, if it is one of ours.
+/// Returns the metadata XML of a built-in agent, or `None` if there is no such agent.
 pub fn metadata(provider: &str, kind: &str) -> Option<&'static str> {
     find(provider, kind).map(|agent| agent.metadata)
 }
 
-/// Returns the providers and names of our agents.
+/// Returns the provider and name of each built-in agent.
 pub fn list() -> impl Iterator<Item = (&'static str, &'static str)> {
     AGENTS.iter().map(|agent| (agent.provider, agent.kind))
 }

@@ -1,4 +1,4 @@
-//! Adding and removing addresses by rtnetlink.
+//! Configures IP addresses and interfaces through rtnetlink.
 
 use std::io;
 use std::net::IpAddr;
@@ -12,23 +12,23 @@ use netlink_packet_route::link::{LinkAttribute, LinkFlags, LinkInfo, LinkMessage
 use netlink_packet_route::{AddressFamily, RouteNetlinkMessage};
 use nix::errno::Errno;
 
-/// An address as the kernel is to have it.
+/// An IP address and the settings with which it is added to an interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Address {
     pub(crate) index: u32,
     pub(crate) ip: IpAddr,
     pub(crate) prefix: u8,
-    /// It is good for this host alone.
+    /// `true` if the address has host scope.
     pub(crate) is_local: bool,
     pub(crate) broadcast: Option<IpAddr>,
     pub(crate) label: Option<String>,
     pub(crate) flags: AddressFlags,
-    /// Seconds for which it is preferred; `None` = for ever.
+    /// The preferred lifetime in seconds, or `None` for unlimited.
     pub(crate) preferred: Option<u32>,
 }
 
 impl Address {
-    /// An address with nothing special about it.
+    /// Creates an address with default settings.
     pub(crate) fn plain(index: u32, ip: IpAddr, prefix: u8) -> Self {
         Self {
             index,
@@ -69,13 +69,13 @@ impl Address {
     }
 }
 
-/// Adds an address; one that is there already is fine.
+/// Adds an address. Succeeds if the address already exists.
 pub(crate) fn add(address: &Address) -> io::Result<()> {
     let message = RouteNetlinkMessage::NewAddress(address.message());
     unless(Errno::EEXIST, ask(message, NLM_F_CREATE | NLM_F_EXCL))
 }
 
-/// Removes an address; one that is not there is fine.
+/// Removes an address. Succeeds if the address does not exist.
 pub(crate) fn remove(index: u32, ip: IpAddr, prefix: u8) -> io::Result<()> {
     let message = RouteNetlinkMessage::DelAddress(Address::plain(index, ip, prefix).message());
     unless(Errno::EADDRNOTAVAIL, ask(message, 0))
@@ -88,7 +88,7 @@ fn unless(fine: Errno, result: io::Result<()>) -> io::Result<()> {
     }
 }
 
-/// Sets an interface up, or down.
+/// Sets an interface up or down.
 pub(crate) fn set_up(index: u32, is_up: bool) -> io::Result<()> {
     let mut link = LinkMessage::default();
     link.header.index = index;
@@ -97,7 +97,8 @@ pub(crate) fn set_up(index: u32, is_up: bool) -> io::Result<()> {
     ask(RouteNetlinkMessage::NewLink(link), 0)
 }
 
-/// Has the kernel load a kind of tunnel. Its first interface, which takes the packets of all senders, comes with it.
+/// Makes the kernel load a tunnel driver. This also creates the driver's fallback interface, which
+/// accepts packets from any sender.
 pub(crate) fn load_tunnel(name: &str, kind: InfoKind) -> io::Result<()> {
     let mut link = LinkMessage::default();
     let info = LinkAttribute::LinkInfo(vec![LinkInfo::Kind(kind)]);

@@ -1,4 +1,5 @@
-//! `ping`: counts which hosts answer, and keeps the count as a node attribute.
+//! The `ping` agent, which counts the reachable hosts and stores the resulting score in a node
+//! attribute.
 
 use std::process::{Child, Command, Stdio};
 
@@ -7,10 +8,11 @@ use model::OcfCode;
 use crate::call::{Call, Failure, fail, note, tried};
 use crate::state::State;
 
-/// ocf:pacemaker:ping.
+/// Runs an action of `ocf:pacemaker:ping`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let own = State::of(call, "pidfile", "/run/ping", "");
-    // Pacemaker's agent names the file of an anonymous clone after the attribute, and may have started this one.
+    // Pacemaker's agent may have started this resource. For an anonymous clone, that agent names
+    // the state file after the attribute.
     let inherited = State::at(format!("/run/ping-{}", attribute(call)));
     let is_inherited = call.parameter("pidfile").is_none()
         && !own.exists()
@@ -53,14 +55,14 @@ fn hosts(call: &Call) -> Result<Vec<&str>, Failure> {
     if hosts.is_empty() {
         return fail(OcfCode::NotConfigured, "parameter host_list is empty: name hosts to ping");
     }
-    // Hosts become arguments of a program.
+    // `ping` would interpret a host that starts with `-` as an option.
     match hosts.iter().find(|host| host.starts_with('-')) {
         Some(host) => fail(OcfCode::NotConfigured, format!("`{host}` in host_list is not a host")),
         None => Ok(hosts),
     }
 }
 
-/// Attempts, and seconds for each.
+/// Returns the number of attempts and the timeout of each attempt in seconds.
 fn timing(call: &Call) -> Result<(u64, u64), Failure> {
     Ok((call.number("attempts", 3)?.max(1), call.number("timeout", 2)?.max(1)))
 }
@@ -68,7 +70,7 @@ fn timing(call: &Call) -> Result<(u64, u64), Failure> {
 fn measure(call: &Call, hosts: &[&str]) -> Result<OcfCode, Failure> {
     let (attempts, timeout) = timing(call)?;
     let multiplier = call.number("multiplier", 1)?;
-    // All at once: the dead ones take their whole time.
+    // Ping all hosts in parallel, because each unreachable host takes the full timeout.
     let mut running: Vec<(&str, Child)> = Vec::new();
     for host in hosts {
         let child = Command::new("ping")

@@ -1,4 +1,4 @@
-//! Counts the processes that have a name or a command line.
+//! Counts the processes that match a name or a command line.
 
 use std::fs;
 use std::path::Path;
@@ -7,21 +7,23 @@ use model::OcfCode;
 
 use crate::call::{Failure, fail};
 
-/// The kernel keeps this many bytes of a process's name.
+/// The length at which the kernel truncates a process name.
 const NAME_BYTES_MAX: usize = 15;
 
 /// The part of a process that is compared with the configured words.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Comparison {
-    /// The name. With arguments, or with a name that the kernel cuts off, the program and all given arguments.
+    /// Matches the process name. If arguments are given or the name is too long for the kernel,
+    /// matches the program and arguments in the command line instead.
     Name,
-    /// The program as the command line has it, and all arguments if any are given.
+    /// Matches the program exactly as in the command line. If arguments are given, all arguments
+    /// must match too.
     Command,
-    /// The whole command line, also if no arguments are given.
+    /// Matches the whole command line, even if no arguments are given.
     Exact,
-    /// The first words of the command line.
+    /// Matches the first words of the command line.
     Partial,
-    /// Like `Partial`, but the last argument may be longer.
+    /// Like `Partial`, but the last given argument only needs to match as a prefix.
     Initial,
 }
 
@@ -65,7 +67,7 @@ impl Comparison {
             && self == Self::Name
             && name.len() <= NAME_BYTES_MAX
         {
-            // `PID (NAME) STATE …`
+            // The file has the format `PID (NAME) STATE …`.
             let stat = String::from_utf8_lossy(&read("stat")?).into_owned();
             let (found, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
             return Some(found == name && !rest.starts_with('Z'));
@@ -75,7 +77,7 @@ impl Comparison {
     }
 }
 
-/// Returns the number of living processes that match.
+/// Returns the number of matching processes, excluding zombies.
 pub(crate) fn count(wanted: &[String], comparison: Comparison) -> std::io::Result<usize> {
     let entries = fs::read_dir("/proc")?.flatten();
     let processes =

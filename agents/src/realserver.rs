@@ -1,5 +1,5 @@
-//! `realserver`: has a host accept packets for a virtual address that a director sends it unchanged, or in a tunnel.
-//! Nobody is told that the address is here.
+//! The `realserver` agent, which makes a host accept packets for a virtual address that a director
+//! forwards directly or through a tunnel. The address is not announced.
 
 use std::fs;
 use std::net::IpAddr;
@@ -14,15 +14,16 @@ use crate::state::State;
 
 const PREFIX: &str = "realserver-";
 
-/// Answer ARP only for addresses of the receiving interface, and never send ARP from the virtual address.
+/// The sysctl settings that restrict ARP replies to addresses of the receiving interface and keep
+/// the virtual address out of ARP requests.
 const SETTINGS: [(&str, &str); 2] = [("arp_ignore", "1"), ("arp_announce", "2")];
 
-/// An interface that can have a virtual address.
+/// The kind of interface that holds the virtual address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Home {
-    /// Packets come as they are.
+    /// The loopback interface, for direct routing.
     Loopback,
-    /// They come in packets to this host.
+    /// A tunnel interface, for encapsulated packets.
     Tunnel,
 }
 
@@ -46,7 +47,7 @@ impl Home {
     }
 }
 
-/// ocf:systole:realserver.
+/// Runs an action of `ocf:systole:realserver`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let state = State::of(call, "state", "/run/resource-agents/realserver", ".state");
     match call.action.as_str() {
@@ -100,7 +101,7 @@ fn is_here(ip: IpAddr, home: Home) -> Result<bool, Failure> {
 }
 
 fn file(name: &str) -> String {
-    // the kernel takes the larger of this value and that of the interface
+    // The kernel uses the maximum of the `all` value and the per-interface value.
     format!("/proc/sys/net/ipv4/conf/all/{name}")
 }
 
@@ -108,7 +109,7 @@ fn write(file: &str, value: &str) -> Result<(), Failure> {
     tried(fs::write(file, value), || format!("cannot write {value} to {file}"))
 }
 
-/// Returns the settings as they were before the first resource of this kind changed them.
+/// Returns the ARP settings from before the first `realserver` resource changed them.
 fn former(state: &State) -> Result<String, Failure> {
     if let Some(known) =
         std::iter::once(state.clone()).chain(state.others(PREFIX)).find(State::exists)
@@ -127,7 +128,8 @@ fn former(state: &State) -> Result<String, Failure> {
 fn start(all: &[IpAddr], home: Home, state: &State) -> Result<OcfCode, Failure> {
     state.check()?;
     state.write(&former(state)?)?;
-    // before the address is here: the first question would be answered
+    // Apply the settings before adding the address, or the host could reply to an ARP request for
+    // it.
     for (name, value) in SETTINGS {
         write(&file(name), value)?;
     }
@@ -149,7 +151,8 @@ fn start(all: &[IpAddr], home: Home, state: &State) -> Result<OcfCode, Failure> 
         }
         if home == Home::Tunnel {
             if ip.is_ipv4() {
-                // clients are not behind the tunnel that their packets come from
+                // Use loose reverse path filtering, because the route back to the clients does not
+                // use the tunnel.
                 write(&format!("/proc/sys/net/ipv4/conf/{interface}/rp_filter"), "2")?;
             }
             tried(netlink::set_up(number, true), || format!("{interface} cannot be set up"))?;
@@ -159,7 +162,7 @@ fn start(all: &[IpAddr], home: Home, state: &State) -> Result<OcfCode, Failure> 
 }
 
 fn stop(all: &[IpAddr], home: Home, state: &State) -> Result<OcfCode, Failure> {
-    // without a state file this resource was not started: the address belongs to somebody else
+    // Without a state file, this resource was not started and does not own the address.
     if !state.exists() {
         return Ok(OcfCode::Ok);
     }
@@ -183,7 +186,7 @@ fn stop(all: &[IpAddr], home: Home, state: &State) -> Result<OcfCode, Failure> {
             tried(netlink::set_up(number, false), || format!("{interface} cannot be set down"))?;
         }
     }
-    // the last one puts back what the first one found
+    // The last `realserver` resource to stop restores the original settings.
     if state.others(PREFIX).is_empty() {
         for line in state.read().lines() {
             if let Some((name, value)) = line.split_once('=')
@@ -197,7 +200,7 @@ fn stop(all: &[IpAddr], home: Home, state: &State) -> Result<OcfCode, Failure> {
     Ok(OcfCode::Ok)
 }
 
-/// Tells whether the kernel gave an address to an interface by itself.
+/// Returns `true` for an IPv6 link-local address, which the kernel assigns automatically.
 fn is_link_local(ip: IpAddr) -> bool {
     matches!(ip, IpAddr::V6(ip) if ip.is_unicast_link_local())
 }

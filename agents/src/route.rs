@@ -1,4 +1,5 @@
-//! `route`: a route in the words of `ip route`, with any of its options.
+//! The `route` agent, which manages a route given in `ip route` syntax. All options of `ip route`
+//! are supported.
 
 use std::net::{IpAddr, Ipv6Addr};
 use std::process::{Command, Output, Stdio};
@@ -12,10 +13,10 @@ use crate::state::State;
 const TYPES: [&str; 7] =
     ["unicast", "blackhole", "unreachable", "prohibit", "throw", "local", "multicast"];
 
-/// The metric of an IPv6 route that names none.
+/// The default metric of an IPv6 route.
 const IPV6_METRIC: u64 = 1024;
 
-/// ocf:systole:route.
+/// Runs an action of `ocf:systole:route`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let route = Route { words: call.node_words("route")? };
     let is_foreign = route.words.is_empty();
@@ -24,7 +25,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "start" | "validate-all" if call.parameter("route").is_none() => {
             fail(OcfCode::NotConfigured, "parameter route is empty: write it as for 'ip route add'")
         }
-        // Only other nodes have this route.
+        // The route is configured only for other nodes.
         "start" if is_foreign => marker.write("").map(|()| OcfCode::Ok),
         "stop" if is_foreign => marker.remove().map(|()| OcfCode::Ok),
         "monitor" | "status" if is_foreign && marker.exists() => Ok(OcfCode::Ok),
@@ -32,7 +33,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "monitor" | "status" if route.exists()? => Ok(OcfCode::Ok),
         "monitor" | "status" => Ok(OcfCode::NotRunning),
         "start" if route.exists()? => Ok(OcfCode::Ok),
-        // Unlike `replace`, this keeps a static route to the same destination for after the stop.
+        // Unlike `replace`, `prepend` keeps an existing static route to the destination, which
+        // applies again after the stop.
         "start" => route.change("prepend"),
         "stop" if !route.exists()? => Ok(OcfCode::Ok),
         "stop" => route.change("delete"),
@@ -46,7 +48,8 @@ struct Route {
 }
 
 impl Route {
-    /// Returns the family of the destination. For `default`, a gateway without its own family decides.
+    /// Returns `true` if this is an IPv6 route. For the destination `default`, the gateway decides,
+    /// unless it has an explicit address family.
     fn is_ipv6(&self) -> bool {
         let is_ipv6 =
             |word: &str| word.split('/').next().is_some_and(|ip| ip.parse::<Ipv6Addr>().is_ok());
@@ -54,7 +57,7 @@ impl Route {
         before.zip(&self.words).any(|(before, word)| before != "inet6" && is_ipv6(word))
     }
 
-    /// Returns what tells this route from the others of the host.
+    /// Returns the fields that distinguish this route from the host's other routes.
     fn identity(&self) -> Identity<'_> {
         let mut words = self.words.iter().map(String::as_str).peekable();
         words.next_if_eq(&"to");
@@ -105,7 +108,8 @@ impl Route {
         })
     }
 
-    /// `ip` fails for a table that does not exist, and then the route does not exist either.
+    /// Returns `true` if the route exists. A failure of `ip`, as for a missing table, counts as
+    /// `false`.
     fn exists(&self) -> Result<bool, Failure> {
         if self.words.is_empty() {
             return Ok(false);
@@ -144,7 +148,8 @@ struct Identity<'a> {
 }
 
 impl Identity<'_> {
-    /// Compares a route to the same destination, as `ip -json route show` lists it.
+    /// Returns `true` if `route` matches this identity. `route` is an entry of
+    /// `ip -json route show` for the same destination.
     fn matches(&self, route: &Value) -> bool {
         let address = |value: &Value| value.as_str().and_then(|ip| ip.parse::<IpAddr>().ok());
         let found = route["nexthops"].as_array().map_or(std::slice::from_ref(route), Vec::as_slice);
@@ -154,7 +159,7 @@ impl Identity<'_> {
                     && hop.device.is_none_or(|device| other["dev"] == device)
             })
         };
-        // The kernel joins IPv6 routes with the same metric into one with several hops.
+        // The kernel merges IPv6 routes with the same metric into one multipath route.
         (self.is_ipv6 || found.len() == self.hops.len())
             && self.hops.iter().all(is_found)
             && route["type"].as_str().unwrap_or("unicast") == self.kind

@@ -1,4 +1,5 @@
-//! `script`: runs a resource script of Heartbeat, with its arguments and then `start`, `stop` or `status`.
+//! The `script` agent, which runs a Heartbeat resource script with its arguments followed by
+//! `start`, `stop` or `status`.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -9,15 +10,16 @@ use model::OcfCode;
 use crate::call::{Call, Failure, fail, note, tried};
 use crate::state::State;
 
-/// The folders in which Heartbeat looked for a script, in their order.
+/// The directories in which Heartbeat searches for scripts, in search order.
 const FOLDERS: [&str; 3] = ["/etc/ha.d/resource.d", "/etc/init.d", "/etc/rc.d/init.d"];
 
-/// ocf:systole:script.
+/// Runs an action of `ocf:systole:script`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
-    // Heartbeat monitored nothing, so some scripts never say that they run. This file exists from a successful start
-    // until the script says so for the first time.
+    // Heartbeat did not monitor resources, so some scripts never report that they are running. This
+    // file exists from a successful start until `status` first reports running.
     let unconfirmed = State::of(call, "state", "/run/systole-script", "");
-    // This file exists while the service may run: from a start, or a status that says so, until a successful stop.
+    // This file exists while the service may be running. A start or a positive `status` creates it,
+    // and a successful stop removes it.
     let started = unconfirmed.with_suffix(":started");
     let script = Script::find(call);
     match call.action.as_str() {
@@ -37,19 +39,20 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             Ok(OcfCode::Ok)
         }
         action if script.is_err() && (action == "stop" || call.is_probe()) => match script {
-            // not `NotInstalled`: the cluster reads that result of a probe as "stopped"
+            // Do not return `NotInstalled`, because the cluster treats that probe result as
+            // "stopped".
             Err(failure) if started.exists() || unconfirmed.exists() => fail(
                 OcfCode::UnknownError,
                 format!("the service may still run, but {}", failure.reason),
             ),
-            // the cluster stops a resource whose start has failed
+            // The cluster also stops a resource whose start failed, and that stop must succeed.
             _ if action == "stop" => Ok(OcfCode::Ok),
             _ => Ok(OcfCode::NotRunning),
         },
         "stop" => {
             let script = script?;
             if let Err(failure) = script.run("stop") {
-                // many scripts fail when there is nothing to stop
+                // Many scripts fail if the service is already stopped.
                 if unconfirmed.exists() || script.is_running()? {
                     return Err(failure);
                 }
@@ -90,7 +93,7 @@ impl<'a> Script<'a> {
             path.metadata()
                 .is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
         };
-        // an absolute path replaces the folder
+        // If `name` is an absolute path, `join` ignores the directory.
         let Some(path) = FOLDERS.iter().map(|folder| Path::new(folder).join(name)).find(is_program)
         else {
             let folders = if name.starts_with('/') {
@@ -107,7 +110,7 @@ impl<'a> Script<'a> {
     }
 
     fn command(&self, action: &str) -> Command {
-        // The shell also runs a script without a `#!` line, as Heartbeat's did.
+        // Use a shell so that scripts without a `#!` line work, as they did under Heartbeat.
         let mut command = Command::new("/bin/sh");
         command.args(["-c", r#"exec "$0" "$@""#]).arg(&self.path);
         command.args(self.arguments.split_whitespace()).arg(action).stdin(Stdio::null());
@@ -130,7 +133,8 @@ impl<'a> Script<'a> {
     }
 }
 
-/// Reads the output of `status`. The exit status does not count.
+/// Returns `true` if the output of `status` reports a running service. The script's exit status is
+/// not used.
 fn says_running(output: &str) -> bool {
     let lower = output.to_lowercase();
     let is_denied = lower.contains("not running") || lower.contains("not ok");
@@ -184,7 +188,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name).display().to_string();
         let (script, state) = (path("script"), path("state"));
-        // it runs as `sh FILE ACTION`: a file that a test has just written may be busy for exec
+        // Run the script as `sh FILE ACTION`, because executing a newly written file can fail with
+        // `ETXTBSY`.
         let text =
             format!("cd {}; case $1 in status) cat said; exit 3;; stop) exit 1;; esac", path(""));
         std::fs::write(&script, text).unwrap();

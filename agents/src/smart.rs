@@ -1,4 +1,5 @@
-//! `HealthSMART`: a node attribute that is green, yellow or red by what disks say of themselves.
+//! The `HealthSMART` agent, which sets a node attribute to green, yellow or red based on the SMART
+//! data of disks.
 
 use std::process::Command;
 
@@ -10,7 +11,7 @@ use crate::state::State;
 
 const ATTRIBUTE: &str = "#health-smart";
 
-/// ocf:pacemaker:HealthSMART.
+/// Runs an action of `ocf:pacemaker:HealthSMART`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let state = State::of(call, "state", "/run/HealthSMART", ".state");
     match call.action.as_str() {
@@ -48,7 +49,7 @@ fn tell(call: &Call, colour: Colour) -> Result<OcfCode, Failure> {
     Ok(OcfCode::Ok)
 }
 
-/// The worse, the greater.
+/// A health level, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Colour {
     Green,
@@ -56,7 +57,7 @@ enum Colour {
     Red,
 }
 
-/// Temperatures in degrees: the lowest, the highest, and how near to them is a warning.
+/// Returns the lower temperature limit, the upper limit and the warning margin, in degrees.
 fn limits(call: &Call) -> Result<(i64, i64, i64), Failure> {
     let number = |name: &str, default: i64| match call.parameter(name) {
         None => Ok(default),
@@ -74,7 +75,7 @@ fn limits(call: &Call) -> Result<(i64, i64, i64), Failure> {
 fn drives(call: &Call) -> Result<Vec<&str>, Failure> {
     let drives: Vec<&str> =
         call.parameter("drives").unwrap_or("/dev/sda").split_whitespace().collect();
-    // they become arguments of a program
+    // `smartctl` could interpret anything but an absolute path as an option.
     match drives.iter().find(|drive| !drive.starts_with('/')) {
         Some(drive) => fail(OcfCode::NotConfigured, format!("`{drive}` in drives is not a path")),
         None => Ok(drives),
@@ -88,7 +89,7 @@ fn colour(call: &Call) -> Result<Colour, Failure> {
         call.parameter("devices").unwrap_or_default().split_whitespace().collect();
     let mut worst = Colour::Green;
     for drive in drives(call)? {
-        // without a kind smartctl finds it out
+        // Without a device type, `smartctl` detects the type itself.
         let wanted = if kinds.is_empty() { vec![None] } else { kinds.iter().map(Some).collect() };
         for kind in wanted {
             let mut command = Command::new(program);
@@ -105,7 +106,7 @@ fn colour(call: &Call) -> Result<Colour, Failure> {
     Ok(worst)
 }
 
-/// What smartctl prints with `--json`, as far as it matters.
+/// The relevant fields of the output of `smartctl --json`.
 #[derive(Debug, Deserialize)]
 struct Report {
     smart_status: Option<Status>,

@@ -1,4 +1,4 @@
-//! A file whose presence means that a resource runs.
+//! State files, whose presence marks a resource as running.
 
 use std::fs;
 use std::io;
@@ -9,15 +9,15 @@ use model::OcfCode;
 
 use crate::call::{Call, Failure, fail, tried};
 
-/// The state file of a call.
+/// The state file of a resource.
 #[derive(Clone, Debug)]
 pub(crate) struct State {
     path: PathBuf,
 }
 
 impl State {
-    /// Finds it: the parameter, else `DIRECTORY/PREFIX-INSTANCE SUFFIX`. An anonymous clone has
-    /// no number of its own in it.
+    /// Returns the state file named by `parameter`, or `{prefix}-{instance}{suffix}` by default.
+    /// The instance number of an anonymous clone is omitted.
     pub(crate) fn of(call: &Call, parameter: &str, prefix: &str, suffix: &str) -> Self {
         let path = match call.parameter(parameter) {
             Some(path) => PathBuf::from(path),
@@ -37,14 +37,14 @@ impl State {
         Self { path: path.into() }
     }
 
-    /// Returns the state file whose name is this one's with a suffix.
+    /// Returns the state file whose path is this path with `suffix` appended.
     pub(crate) fn with_suffix(&self, suffix: &str) -> Self {
         let mut path = self.path.clone().into_os_string();
         path.push(suffix);
         Self::at(path)
     }
 
-    /// Returns the state files beside this one whose names begin alike.
+    /// Returns the other files in the same directory whose names start with `prefix`.
     pub(crate) fn others(&self, prefix: &str) -> Vec<Self> {
         let directory = self.path.parent().unwrap_or(Path::new("/"));
         let files = fs::read_dir(directory).into_iter().flatten().flatten();
@@ -68,7 +68,7 @@ impl State {
         })
     }
 
-    /// Writes the file so that another process never reads a part of it.
+    /// Replaces the file atomically.
     pub(crate) fn replace(&self, text: &str) -> Result<(), Failure> {
         let keeping = Keeping { mode: 0o644, ..Keeping::RUNTIME };
         tried(files::replace(&self.path, text.as_bytes(), keeping), || {
@@ -85,7 +85,7 @@ impl State {
         }
     }
 
-    /// Checks that the file could be made.
+    /// Checks that the file's directory exists.
     pub(crate) fn check(&self) -> Result<(), Failure> {
         let directory = self.path.parent().unwrap_or(Path::new("/"));
         if directory.is_dir() {

@@ -1,4 +1,4 @@
-//! `Stateful`: remembers a role, for tests of promotable clones.
+//! The `Stateful` agent, which only records its role. It is used to test promotable clones.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::state::State;
 const UNPROMOTED_SCORE: &str = "5";
 const PROMOTED_SCORE: &str = "10";
 
-/// ocf:pacemaker:Stateful.
+/// Runs an action of `ocf:pacemaker:Stateful`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     call.dump_environment()?;
     let state = State::of(call, "state", "/run/Stateful", ".state");
@@ -59,14 +59,14 @@ fn role(state: &State) -> OcfCode {
         return OcfCode::NotRunning;
     }
     match state.read().as_str() {
-        // Pacemaker's agent wrote the old word once.
+        // Older versions of Pacemaker's agent write `master`.
         "promoted" | "master" => OcfCode::RunningPromoted,
         _ => OcfCode::Ok,
     }
 }
 
-/// Tells the cluster how much this instance wants to be promoted. Without a cluster around
-/// (someone tries the agent by hand) there is nobody to tell.
+/// Sets this instance's promotion score, or deletes it for `None`. Errors are only logged, because
+/// a user may run the agent without a cluster.
 fn set_score(call: &Call, score: Option<&str>) {
     let result = match score {
         Some(score) => call.tool("crm_attribute", &["--promotion", "-l", "reboot", "-v", score]),

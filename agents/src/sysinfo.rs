@@ -1,4 +1,5 @@
-//! `SysInfo`: keeps facts about the node as node attributes, and whether its disks are full.
+//! The `SysInfo` agent, which stores system information and the disk space status in node
+//! attributes.
 
 use std::fs;
 use std::os::unix::fs::FileTypeExt as _;
@@ -8,7 +9,7 @@ use model::OcfCode;
 use crate::call::{Call, Failure, fail, tried};
 use crate::state::State;
 
-/// ocf:pacemaker:SysInfo.
+/// Runs an action of `ocf:pacemaker:SysInfo`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let state = State::of(call, "pidfile", "/run/SysInfo", "");
     match call.action.as_str() {
@@ -45,7 +46,7 @@ fn tell(call: &Call) -> Result<OcfCode, Failure> {
         ("os".to_owned(), format!("{}-{}", text(system.sysname()), text(system.release()))),
     ];
     facts.extend(of_processors(&processors));
-    // the load of five minutes
+    // The second field is the five-minute load average.
     let load = read("/proc/loadavg")?.split(' ').nth(1).map(str::to_owned);
     facts.extend(load.map(|load| ("cpu_load".to_owned(), load)));
     facts.extend(of_memory(&memory));
@@ -66,7 +67,7 @@ fn tell(call: &Call) -> Result<OcfCode, Failure> {
     Ok(OcfCode::Ok)
 }
 
-/// The value behind the first `name : value` or `name: value`.
+/// Returns the value of the first line of the form `name: value`.
 fn value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     let lines = text.lines().filter_map(|line| line.split_once(':'));
     lines.filter(|(key, _)| key.trim() == name).map(|(_, value)| value.trim()).next()
@@ -84,7 +85,7 @@ fn of_processors(text: &str) -> Vec<(String, String)> {
     facts
 }
 
-/// Megabytes; what the kernel would give up for programs counts as free.
+/// Returns the memory attributes in megabytes. Memory that the kernel can reclaim counts as free.
 fn of_memory(text: &str) -> Vec<(String, String)> {
     let known =
         [("ram_total", "MemTotal"), ("ram_free", "MemAvailable"), ("free_swap", "SwapFree")];
@@ -98,7 +99,8 @@ fn of_memory(text: &str) -> Vec<(String, String)> {
         .collect()
 }
 
-/// `/dev/sda1` is told as `dev_sda1_free`, the root as `root_free`.
+/// Returns the attribute name for a disk, such as `dev_sda1_free` for `/dev/sda1` or `root_free`
+/// for `/`.
 fn attribute_of(disk: &str) -> String {
     match disk.trim_matches('/') {
         "" => "root_free".to_owned(),
@@ -106,7 +108,7 @@ fn attribute_of(disk: &str) -> String {
     }
 }
 
-/// Returns the bytes that are free in a folder's file system, or in that of a mounted device.
+/// Returns the free bytes of a file system, given a directory or a mounted device.
 fn free_bytes(disk: &str) -> Result<u64, Failure> {
     let is_device = fs::metadata(disk).is_ok_and(|about| about.file_type().is_block_device());
     let mounts =
@@ -127,14 +129,14 @@ fn mounted_at(mounts: &str, device: &str) -> Option<String> {
         let mut words = line.split(' ');
         Some((words.next()?, words.next()?))
     });
-    // volumes have several names, which are links to one device
+    // Resolve symlinks, because a volume can have several names.
     let real = |path: &str| fs::canonicalize(path).unwrap_or_else(|_| path.into());
     let device = real(device);
-    // the kernel writes a space as \040
+    // The kernel escapes a space as `\040`.
     known.filter(|(of, _)| real(of) == device).map(|(_, at)| at.replace("\\040", " ")).next()
 }
 
-/// Bytes of a unit that a letter names.
+/// Returns the size in bytes of a unit such as `K` or `M`. The default is `G`.
 fn unit(letter: Option<&str>) -> Result<u64, Failure> {
     let letter = letter.unwrap_or("G");
     let power = ["b", "k", "m", "g", "t", "p"].iter().position(|l| letter.eq_ignore_ascii_case(l));
@@ -147,7 +149,7 @@ fn unit(letter: Option<&str>) -> Result<u64, Failure> {
     }
 }
 
-/// Returns the bytes that must be free, if any number is wanted.
+/// Returns the `min_disk_free` parameter in bytes, if it is set.
 fn least(call: &Call) -> Result<Option<u64>, Failure> {
     let Some(text) = call.parameter("min_disk_free") else { return Ok(None) };
     let digits = text.trim_end_matches(|letter: char| letter.is_ascii_alphabetic());

@@ -1,7 +1,7 @@
-//! Who may see and change what, by the access lists in the document itself.
+//! Enforces the access control lists (ACLs) stored in the CIB.
 //!
-//! The permission nearest to an element decides: its own, else its parent's, and so on up. Where
-//! several hold for the same element, deny outweighs write, and write outweighs read.
+//! An element's own permission applies first, otherwise that of its nearest ancestor. If several
+//! permissions match the same element, deny overrides write, and write overrides read.
 
 use std::collections::BTreeMap;
 
@@ -13,49 +13,49 @@ use crate::path::Path;
 use crate::tree::{Content, Element};
 use crate::xpath::Query;
 
-/// What a permission grants; in the order in which they outweigh each other.
+/// An access level. Later variants override earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Grant {
-    /// May be seen.
+    /// Read-only access.
     Read,
-    /// May be seen and changed.
+    /// Read and write access.
     Write,
-    /// May not even be seen.
+    /// No access.
     Deny,
 }
 
-/// What one user may do with a document.
+/// The permissions of one user for a CIB.
 #[derive(Clone, Debug)]
 pub enum Permissions {
-    /// Everything: access lists are off, or the user is above them.
+    /// Full access, because ACLs are disabled or the user is exempt.
     All,
-    /// Only what these grant; nothing for a user whom no list names.
+    /// Access limited by ACL rules. A user without rules has no access.
     Listed {
-        /// Whose permissions these are, for messages.
+        /// The user name, for error messages.
         user: String,
-        /// What is granted where.
+        /// The access levels, each with the XPath query that selects its elements.
         rules: Vec<(Grant, Query)>,
     },
 }
 
-/// Users whom access lists do not bind, since they own the document's files.
+/// The users who are exempt from ACLs because they own the CIB files.
 const ABOVE_LISTS: [&str; 2] = ["root", "hacluster"];
 
-/// Tells whether access lists never bind this user.
+/// Returns `true` if ACLs never apply to this user.
 pub fn is_exempt(user: &str) -> bool {
     ABOVE_LISTS.contains(&user)
 }
 
-/// Where the grants of one user lie in one document: by the positions that lead to an element.
+/// The access levels of one user, keyed by the child indices that lead from the root to an element.
 pub type Grants = BTreeMap<Vec<usize>, Grant>;
 
-/// Returns what the document's lists grant a user who is in these groups, as if they were on; nothing
-/// for a user whom they do not bind.
+/// Returns the access levels of a user in the given groups, even if ACLs are disabled. Returns
+/// `None` for an exempt user.
 pub fn grants(document: &Element, user: &str, groups: &[String]) -> Option<Grants> {
     (!is_exempt(user)).then(|| marks(document, &listed(document, user, groups)))
 }
 
-/// Reads the permissions that the document's lists give a user who is in these groups.
+/// Returns the ACL rules that apply to a user in the given groups.
 fn listed(document: &Element, user: &str, groups: &[String]) -> Vec<(Grant, Query)> {
     let lists = document.at(&["configuration", "acls"]);
     let applies = |list: &Element| {
@@ -81,7 +81,7 @@ fn listed(document: &Element, user: &str, groups: &[String]) -> Vec<(Grant, Quer
 }
 
 impl Permissions {
-    /// Reads what the document's lists grant a user who is in these groups.
+    /// Returns the permissions that the CIB grants to a user in the given groups.
     pub fn of(document: &Element, user: &str, groups: &[String]) -> Self {
         if is_exempt(user) || !enabled(document) {
             return Self::All;
@@ -90,9 +90,9 @@ impl Permissions {
         Self::Listed { user: user.to_owned(), rules }
     }
 
-    /// Returns what of the document may be seen; none when nothing may.
+    /// Returns the readable part of the CIB, or `None` if nothing is readable.
     ///
-    /// What lies above a visible element shows its name and id only.
+    /// Unreadable ancestors of a readable element keep only their name and ID.
     pub fn readable(&self, document: &Element) -> Option<Element> {
         match self {
             Self::All => Some(document.clone()),
@@ -103,7 +103,7 @@ impl Permissions {
         }
     }
 
-    /// Tells whether every element of the configuration section may be changed.
+    /// Returns `true` if the user may change every element of the configuration section.
     pub fn may_write_configuration(&self, document: &Element) -> bool {
         match self {
             Self::All => true,
@@ -113,17 +113,17 @@ impl Permissions {
         }
     }
 
-    /// Makes sure that all that differs between two documents may be changed.
+    /// Checks that the user may make all changes from `old` to `new`.
     ///
     /// # Errors
-    /// Names the first place that may not.
+    /// Returns an error with the path of the first forbidden change.
     pub fn check(&self, old: &Element, new: &Element) -> Result<(), EditError> {
         let Self::Listed { user, rules } = self else { return Ok(()) };
         let (before, after) = (marks(old, rules), marks(new, rules));
         for change in patch::diff_unversioned(old, new).children_named("change") {
             let text = change.get("path").unwrap_or_default();
             let allowed = match change.get("operation") {
-                // a new element is judged by where it stands now
+                // A new element is checked at its position in the new CIB.
                 Some("create") => may_create(change, text, new, &after),
                 Some("modify") if text == "/cib" && only_versions(change) => true,
                 _ => {
@@ -142,10 +142,10 @@ impl Permissions {
         Ok(())
     }
 
-    /// Applies a request as far as these permissions allow.
+    /// Applies a request if these permissions allow it.
     ///
     /// # Errors
-    /// As [`edit::apply`], and when the request changes what may not be changed.
+    /// Returns an error if [`edit::apply`] fails or the request makes a forbidden change.
     pub fn apply(&self, old: &Element, request: &Request) -> Result<Element, EditError> {
         let new = edit::apply(old, request)?;
         self.check(old, &new)?;
@@ -153,7 +153,7 @@ impl Permissions {
     }
 }
 
-/// Tells whether the document's access lists are on.
+/// Returns `true` if ACLs are enabled in the CIB.
 pub fn enabled(document: &Element) -> bool {
     document
         .at(&["configuration", "crm_config"])
@@ -186,7 +186,8 @@ fn rule(permission: &Element) -> Option<(Grant, Query)> {
 fn marks(document: &Element, rules: &[(Grant, Query)]) -> Grants {
     let mut marks = Grants::new();
     for (grant, query) in rules {
-        // a question that takes too long grants nothing; a denial like that denies everything
+        // If a query is too expensive, a read or write rule grants nothing, and a deny rule applies
+        // to the whole CIB.
         let places: Vec<Vec<usize>> = match query.select(document) {
             Ok(found) => found.into_iter().map(|found| found.place).collect(),
             Err(_) if *grant == Grant::Deny => vec![Vec::new()],
@@ -235,13 +236,13 @@ fn visible(
     (readable || any).then_some(shown)
 }
 
-/// Returns what holds at a place: its own mark, else the nearest above.
+/// Returns the access level of an element, which is its own or that of its nearest ancestor.
 fn grant_at(place: &[usize], marks: &Grants) -> Option<Grant> {
     (0..=place.len()).rev().find_map(|length| marks.get(&place[..length]).copied())
 }
 
 fn may_write(text: &str, document: &Element, marks: &Grants) -> bool {
-    // a comment's path ends in a word that names no element; its parent decides
+    // The path of a comment does not identify an element, so the parent's permission applies.
     let parent = text.strip_suffix("/comment").unwrap_or(text);
     let place = Path::parse(text)
         .ok()
@@ -252,7 +253,8 @@ fn may_write(text: &str, document: &Element, marks: &Grants) -> bool {
     })
 }
 
-/// Tells whether something inside may not be touched; then the whole can't be taken away either.
+/// Returns `true` if the subtree contains a rule that forbids writing. Such a subtree must not be
+/// deleted as a whole.
 fn denied_below(place: &[usize], marks: &Grants) -> bool {
     marks
         .range(place.to_vec()..)
@@ -269,7 +271,7 @@ fn may_create(change: &Element, text: &str, new: &Element, marks: &Grants) -> bo
     grant_at(&place, marks) == Some(Grant::Write) && !denied_below(&place, marks)
 }
 
-/// Every change raises the version; that takes no permission.
+/// Returns `true` if a change affects only the version attributes, which requires no permission.
 fn only_versions(change: &Element) -> bool {
     change.children_named("change-list").flat_map(Element::children).all(|attribute| {
         attribute.get("name").is_some_and(|name| crate::Version::ATTRIBUTES.contains(&name))
@@ -344,7 +346,7 @@ mod tests {
         assert_eq!(try_it("stranger", "", &modify("A")), denied);
         assert_eq!(try_it("one", "ops", &create), Ok(()));
         assert_eq!(try_it("one", "ops", &delete("//primitive[@id='B']")), Ok(()));
-        // A holds what this group may not touch
+        // Primitive A contains an element that this group may not change.
         assert_eq!(try_it("one", "ops", &delete("//primitive[@id='A']")), denied);
         assert_eq!(try_it("one", "ops", &delete("//nvpair[@id='Ain']")), denied);
         assert_eq!(try_it("one", "ops", &delete("//acl_role[@id='w2']")), denied);

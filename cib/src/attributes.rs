@@ -1,31 +1,32 @@
-//! The attributes of one element, one after the other in a single string.
+//! Stores the attributes of an element packed into a single string.
 //!
-//! A document has many small elements, and what reads it touches all of them: one allocation an
-//! element, without room to spare, is what keeps that fast and small.
+//! A CIB has many small elements, and readers visit all of them. One exactly sized allocation per
+//! element keeps that fast and saves memory.
 
 use std::fmt;
 use std::ops::Range;
 
 use crate::name::Name;
 
-/// Names and values in document order; no name twice.
+/// A list of uniquely named attributes in document order.
 ///
-/// Each attribute is a head of four digits, the name if it is none of the known ones, and the
-/// value. Two digits of the head are the number of a known name plus 1 (0 of any other), two the
-/// length of the value; so a look for one attribute reads a word of each before it. Equal lists
-/// are equal strings.
+/// Each attribute consists of a four-digit header, the name unless it is a well-known name, and the
+/// value. The first two digits hold the index of a well-known name plus 1, or 0 for any other name.
+/// The other two hold the length of the value, so a lookup can skip values. Equal lists have equal
+/// strings.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct Attributes(String);
 
-/// What a digit of a number holds: all digits are ASCII, so that the whole stays text.
+/// The number of bits per digit. Seven bits keep every digit ASCII, so the string stays valid
+/// UTF-8.
 const DIGIT_BITS: u32 = 7;
 const DIGIT: usize = (1 << DIGIT_BITS) - 1;
 
-/// Digits of a number in a head.
+/// The number of digits in each header field.
 const SHORT: u32 = 2;
-/// The length that stands for one too long for a head: the true one is behind the head.
+/// The header value that marks a long value. The real length follows the header.
 const LONG: usize = (1 << (SHORT * DIGIT_BITS)) - 1;
-/// Digits of a length that is not in a head.
+/// The number of digits of a length stored outside the header.
 const DIGITS: u32 = usize::BITS.div_ceil(DIGIT_BITS);
 
 fn push_number(number: usize, digits: u32, out: &mut String) {
@@ -37,12 +38,12 @@ fn push_number(number: usize, digits: u32, out: &mut String) {
 }
 
 impl Attributes {
-    /// Adds an attribute at the end; the caller knows that the name is not there yet.
+    /// Appends an attribute. The caller must ensure that the name is not present yet.
     pub(crate) fn push(&mut self, name: &str, value: &str) {
         self.push_placed(Name::place(name), name, value);
     }
 
-    /// Adds an attribute as [`Self::push`] does; `place` is what [`Name::place`] says of its name.
+    /// Like [`Self::push`], but takes the precomputed result of [`Name::place`].
     pub(crate) fn push_placed(&mut self, place: Option<u8>, name: &str, value: &str) {
         let out = &mut self.0;
         push_number(place.map_or(0, |place| usize::from(place) + 1), SHORT, out);
@@ -57,17 +58,16 @@ impl Attributes {
         out.push_str(value);
     }
 
-    /// Returns a copy without room to spare and forgets everything here, but not the room.
+    /// Returns an exactly sized copy and clears `self`, which keeps its capacity.
     pub(crate) fn take_copy(&mut self) -> Self {
         let copy = self.clone();
         self.0.clear();
         copy
     }
 
-    /// Returns the value of an attribute.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         let mut rest = self.iter();
-        // known names are compared by their numbers
+        // Well-known names are compared by index.
         let Some(place) = Name::place(name) else {
             return rest.find(|(known, _)| *known == name).map(|(_, value)| value);
         };
@@ -84,7 +84,7 @@ impl Attributes {
         None
     }
 
-    /// Sets an attribute: in place when it is there, else after the others.
+    /// Replaces the value of an attribute in place, or appends the attribute if it is new.
     pub(crate) fn set(&mut self, name: &str, value: &str) {
         let place = Name::place(name);
         let Some(found) = self.find(place, name) else {
@@ -95,7 +95,7 @@ impl Attributes {
         self.0.replace_range(found, &attribute.0);
     }
 
-    /// Takes an attribute away and returns its value.
+    /// Removes an attribute and returns its value.
     pub(crate) fn unset(&mut self, name: &str) -> Option<String> {
         let found = self.find(Name::place(name), name)?;
         let value = self.get(name)?.to_owned();
@@ -119,9 +119,10 @@ impl Attributes {
         Iter { all: &self.0, at: 0 }
     }
 
-    /// Returns where an attribute stands; `place` is what [`Name::place`] says of its name.
+    /// Returns the byte range of an attribute. `place` is the result of [`Name::place`] for its
+    /// name.
     fn find(&self, place: Option<u8>, name: &str) -> Option<Range<usize>> {
-        // known names are compared by their numbers
+        // Well-known names are compared by index.
         let wanted = place.map_or(0, |place| usize::from(place) + 1);
         let mut rest = self.iter();
         loop {
@@ -142,7 +143,7 @@ impl fmt::Debug for Attributes {
     }
 }
 
-/// The names and values of one element, in document order.
+/// An iterator over the attribute names and values of an element, in document order.
 #[derive(Clone, Debug)]
 pub struct Iter<'a> {
     all: &'a str,
@@ -150,7 +151,8 @@ pub struct Iter<'a> {
 }
 
 impl<'a> Iter<'a> {
-    /// Reads the number of a name (0 of one that is not known) and the length of a value.
+    /// Reads an attribute header. Returns the name's number (0 if it is not a well-known name) and
+    /// the length of the value.
     #[inline]
     fn head(&mut self) -> Option<(usize, usize)> {
         let digits = self.all.as_bytes()[self.at..].first_chunk::<4>()?;
@@ -169,7 +171,7 @@ impl<'a> Iter<'a> {
         digits.fold(0, |number, digit| number << DIGIT_BITS | usize::from(*digit))
     }
 
-    /// Reads a name that is not known.
+    /// Reads a name that is stored inline because it is not a well-known name.
     #[cold]
     fn other_name(&mut self) -> &'a str {
         let length = self.long_number();
@@ -225,7 +227,7 @@ mod tests {
     }
 
     proptest! {
-        /// What a list of pairs would answer, the packed one answers too.
+        /// The packed list behaves like a `Vec` of name-value pairs.
         #[test]
         fn a_list_does_what_a_vector_of_pairs_does(
             steps in prop::collection::vec(

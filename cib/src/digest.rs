@@ -1,5 +1,5 @@
-//! The three digests that Pacemaker knows: of a document on disk (v1), of a document on the wire
-//! (v2), and of an operation's parameters.
+//! Pacemaker's three digests: the on-disk CIB digest (v1), the on-the-wire CIB digest (v2) and the
+//! operation digest.
 
 use std::fmt::Write as _;
 
@@ -7,36 +7,36 @@ use md5::{Digest as _, Md5};
 
 use crate::tree::Element;
 
-/// Attributes of `<cib>` and of histories that say who wrote, not what; v2 leaves them out.
+/// The attributes that record the origin of a change. The v2 digest ignores them.
 pub(crate) const PROVENANCE: [&str; 5] =
     ["crm-debug-origin", "cib-last-written", "update-origin", "update-client", "update-user"];
 
-/// Returns the digest that stands in `cib.xml.sig` and in patches without a document.
+/// Returns the v1 digest, which is used in `cib.xml.sig` and in patches without a document.
 pub fn v1(element: &Element) -> String {
     md5_of(&[" ", &element.to_xml_compact(), "\n"])
 }
 
-/// Returns the digest by which replicas and patches compare documents: white space and notes about
-/// who wrote do not count (comments do).
+/// Returns the v2 digest, which replicas and patches use to compare CIBs. It ignores white space
+/// and origin attributes, but includes comments.
 pub fn v2(element: &Element) -> String {
     md5_of(&[&element.to_xml_without(&PROVENANCE)])
 }
 
-/// Which of an operation's parameters are digested.
+/// The selection of operation parameters to include in a digest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Parameters<'a> {
-    /// All of them (`op-digest`).
+    /// All parameters (`op-digest`).
     All,
-    /// All but these, the private ones (`op-secure-digest`).
+    /// All except the listed private parameters (`op-secure-digest`).
     Except(&'a [&'a str]),
-    /// Only these, whose change needs a restart (`op-restart-digest`).
+    /// Only the listed parameters, whose change requires a restart (`op-restart-digest`).
     Only(&'a [&'a str]),
 }
 
-/// Returns the digest of an operation's parameters, as histories hold it.
+/// Returns the digest of an operation's parameters, as stored in the operation history.
 ///
-/// `parameters` may hold everything an agent is called with; what does not count is dropped here:
-/// `CRM_meta_*` (but the timeout of a recurring operation does count) and notes about the call.
+/// `parameters` may contain everything that is passed to the agent. Bookkeeping entries such as
+/// `on_node` are ignored. So is `CRM_meta_*`, except for the timeout of a recurring operation.
 pub fn operation<'a>(
     parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
     interval_ms: u64,
@@ -81,7 +81,7 @@ fn md5_of(parts: &[&str]) -> String {
     hex(&hasher.finalize())
 }
 
-/// Returns bytes in hexadecimal.
+/// Encodes bytes as lowercase hexadecimal.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::with_capacity(2 * bytes.len()), |mut out, byte| {
         let _infallible = write!(out, "{byte:02x}");
@@ -116,7 +116,8 @@ mod tests {
 <status/>
 </cib>"#,
 ).unwrap();
-        // cibadmin --md5-sum and --md5-sum-versioned of Pacemaker 2.1.5
+        // The expected values come from `cibadmin --md5-sum` and `--md5-sum-versioned` of Pacemaker
+        // 2.1.5.
         assert_eq!(v1(&document), "c357bf9a99982b86bfebe2982536297a");
         assert_eq!(v2(&document), "1d82fd1152d766e0bf84463f46d8df22");
     }

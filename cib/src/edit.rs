@@ -1,5 +1,5 @@
-//! What can be asked of a document, as `cibadmin` asks it: each request gives a new document or
-//! one sentence why not. Nothing is ever half done.
+//! The edit operations of `cibadmin`. Each request is atomic and returns either a new CIB or an
+//! error.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,75 +10,76 @@ use crate::tree::{Content, Element};
 use crate::versions::{self, Reach, Version};
 use crate::{patch, upgrade, validate, xpath};
 
-/// Where a request applies.
+/// The part of the CIB to which a request applies.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Target {
-    /// Anywhere in the document.
+    /// The whole CIB.
     #[default]
     Document,
-    /// One section, by its name (`resources`, `status`, …).
+    /// A named section, such as `resources` or `status`.
     Section(String),
-    /// What an XPath finds.
+    /// The elements that an XPath expression selects.
     XPath(String),
 }
 
-/// A change as `cibadmin` knows them.
+/// A CIB change, corresponding to a `cibadmin` command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// Puts a new element into a section (`-C`).
+    /// Creates an element (`-C`).
     Create {
-        /// The section or the parent.
+        /// The section or parent element that receives the new element.
         target: Target,
-        /// What to put there; a section's own name stands for all that is inside.
+        /// The new element. If it has the name of the target section, its children are added
+        /// instead.
         xml: Element,
     },
-    /// Sets attributes of an element and of what is inside it (`-M`).
+    /// Updates the attributes of an element and its descendants (`-M`).
     Modify {
-        /// Where to look for it.
+        /// The scope of the search.
         target: Target,
-        /// The element, named by its `id`.
+        /// The new attributes and children. The element to change is identified by name and `id`.
         xml: Element,
-        /// Whether an element that is not there is made (`-c`).
+        /// `true` to create the element if it does not exist (`-c`).
         allow_create: bool,
     },
-    /// Puts an element in the place of the one with its name and id (`-R`).
+    /// Replaces the element that has the same name and ID (`-R`).
     Replace {
-        /// Where to look for it.
+        /// The scope of the search.
         target: Target,
         /// The new element.
         xml: Element,
     },
-    /// Takes away the first element that fits (`-D`); nothing when none does.
+    /// Deletes the first matching element, if any (`-D`).
     Delete {
-        /// Where to look for it.
+        /// The scope of the search.
         target: Target,
-        /// Name and attributes the element must have; with an XPath not needed.
+        /// The name and attributes to match. Optional if the target is an XPath.
         xml: Option<Element>,
     },
-    /// Takes away all elements that fit (`-d`).
+    /// Deletes all matching elements (`-d`).
     DeleteAll {
-        /// Where to look for them.
+        /// The scope of the search.
         target: Target,
-        /// Name and attributes the elements must have; with an XPath not needed.
+        /// The name and attributes to match. Optional if the target is an XPath.
         xml: Option<Element>,
     },
     /// Applies a patchset (`-P`).
     Patch(Element),
-    /// Brings the document to the current form (`-u`).
+    /// Upgrades the CIB to the current schema (`-u`).
     Upgrade,
-    /// Makes the document empty but for its version, which rises (`-E`).
+    /// Empties the CIB and increments its version (`-E`).
     Erase,
-    /// Raises the epoch and nothing else (`-B`).
+    /// Increments the epoch (`-B`).
     Bump,
 }
 
-/// Why a request was refused.
+/// An error from a rejected CIB edit.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct EditError {
-    /// The exit status that tools use for it.
+    /// The exit status that command-line tools return for this error.
     pub code: ExitCode,
-    /// One sentence that names the thing, the place and the way out.
+    /// A one-sentence message for the user.
     pub message: String,
 }
 
@@ -118,11 +119,11 @@ pub const SECTIONS: [&str; 10] = [
     "alerts",
 ];
 
-/// Returns the document that the request makes of `old`: valid, and with its version raised.
+/// Applies a request to `old` and returns the validated CIB with its new version.
 ///
 /// # Errors
-/// When what the request names is not there (105) or there already (108), when it was made for
-/// another version (103), or when the document would no longer be valid (78).
+/// Returns an error if the target does not exist (exit status 105) or already exists (108), if the
+/// request is for another version (103), or if the result is invalid (78).
 pub fn apply(old: &Element, request: &Request) -> Result<Element, EditError> {
     let mut new = change(old, request)?;
     if let Some(upgraded) = fitting_schema(old, &new) {
@@ -135,7 +136,7 @@ pub fn apply(old: &Element, request: &Request) -> Result<Element, EditError> {
             }
         }
         Request::Replace { .. } if new_version_given(old, &new) => {
-            // the document that was put in place brings its own version
+            // The replacement CIB has its own version.
             if versions::reach(old, &new) == Reach::Configuration {
                 Version::of(&new).next_epoch().write(&mut new);
             }
@@ -151,8 +152,8 @@ pub fn apply(old: &Element, request: &Request) -> Result<Element, EditError> {
     Ok(new)
 }
 
-/// Returns the configuration in the current form when the change brings something that its schema
-/// lacks: other tools refuse a configuration that its own schema does not allow.
+/// Returns an upgraded CIB if the change uses a feature that its schema lacks. Other tools reject a
+/// CIB that violates its declared schema.
 fn fitting_schema(old: &Element, new: &Element) -> Option<Element> {
     if old.child("configuration") == new.child("configuration") {
         return None;
@@ -166,8 +167,8 @@ fn new_version_given(old: &Element, new: &Element) -> bool {
     Version::of(new) > Version::of(old)
 }
 
-/// Refuses a document with errors that were not there before: an operator can mend a document
-/// piece by piece, but nobody can break it further. An upgrade must end with a document that its schema allows.
+/// Rejects a change that adds validation errors. Existing errors are allowed, so that an operator
+/// can fix a CIB step by step. After an upgrade, no errors are allowed.
 fn still_valid(old: &Element, new: &Element, is_upgrade: bool) -> Result<(), EditError> {
     let before = (old.get("validate-with"), old.child("configuration"));
     if before == (new.get("validate-with"), new.child("configuration")) {
@@ -207,7 +208,7 @@ fn change(old: &Element, request: &Request) -> Result<Element, EditError> {
         }
         Request::DeleteAll { target, xml } => {
             let mut places = matches(&new, target, xml.as_ref())?;
-            // last first, so that the places before stay true; what lies in a deleted one goes too
+            // Delete in reverse document order, so that the remaining index paths stay valid.
             places.sort();
             for place in places.iter().rev() {
                 remove(&mut new, place)?;
@@ -224,8 +225,8 @@ fn change(old: &Element, request: &Request) -> Result<Element, EditError> {
     Ok(new)
 }
 
-/// Returns what a request puts in place: where a whole configuration is given for one section, it is
-/// that section of it.
+/// Returns the XML that a request uses. If `xml` is a whole CIB and the target is a section, this
+/// is the corresponding section of `xml`.
 fn part<'a>(target: &Target, xml: &'a Element) -> Result<&'a Element, EditError> {
     match target {
         Target::Section(name) if xml.name() == "cib" => section(xml, name).ok_or_else(|| {
@@ -235,7 +236,7 @@ fn part<'a>(target: &Target, xml: &'a Element) -> Result<&'a Element, EditError>
     }
 }
 
-/// Returns a document without any configuration, for the schema that is current.
+/// Returns an empty CIB for the current schema.
 pub fn empty() -> Element {
     let mut configuration = Element::new("configuration");
     for section in &SECTIONS[..4] {
@@ -251,7 +252,7 @@ pub fn empty() -> Element {
         .with_child(Element::new("status"))
 }
 
-/// The feature set that documents made here name.
+/// The `crm_feature_set` of newly created CIBs.
 pub const FEATURE_SET: &str = "3.16.1";
 
 fn erase(old: &Element) -> Element {
@@ -264,7 +265,7 @@ fn erase(old: &Element) -> Element {
     new
 }
 
-/// Returns the element of a section; `cib` and the empty name are the whole document.
+/// Returns a section by name. `cib`, `all` and the empty name select the whole CIB.
 pub fn section<'a>(document: &'a Element, name: &str) -> Option<&'a Element> {
     match name {
         "" | "cib" | "all" => Some(document),
@@ -394,7 +395,7 @@ fn modify(
     }
 }
 
-/// Sets the attributes of `from` on `to` and goes on inside; children that are not there are made.
+/// Recursively copies the attributes of `from` to `to`, and creates missing children.
 fn merge(to: &mut Element, from: &Element) {
     for (key, value) in from.attributes() {
         let value = counted(to.get(key), key, value);
@@ -424,7 +425,8 @@ fn merge(to: &mut Element, from: &Element) {
     }
 }
 
-/// `epoch="epoch++"` and `epoch="epoch+=3"` count on from what is there.
+/// Returns the new value of an attribute, evaluating increments such as `epoch="epoch++"` and
+/// `epoch="epoch+=3"`.
 fn counted(old: Option<&str>, key: &str, value: &str) -> String {
     let by = match value.strip_prefix(key) {
         Some("++") => Some(1),
@@ -468,7 +470,7 @@ fn replace(document: &mut Element, target: &Target, xml: &Element) -> Result<(),
     Ok(())
 }
 
-/// Finds the element with the name and id of `xml`; without an id the name is enough.
+/// Finds the element with the name and ID of `xml`. If `xml` has no ID, only the name must match.
 fn locate(
     document: &Element,
     target: &Target,
@@ -514,7 +516,8 @@ fn follow<'a>(document: &'a Element, place: &[usize]) -> Option<&'a Element> {
     })
 }
 
-/// Searches in document order and leaves in `place` where the first one is.
+/// Searches in document order. On success, returns `true` and leaves the index path of the first
+/// match in `place`.
 fn search(
     element: &Element,
     place: &mut Vec<usize>,
@@ -545,7 +548,7 @@ fn first_match(document: &Element, text: &str) -> Result<Vec<usize>, EditError> 
         .ok_or_else(|| EditError::no_such(format!("the XPath {text} finds nothing")))
 }
 
-/// As [`first_match`], for a change that does not name the element: it must not meet any other.
+/// Like [`first_match`], but fails if the XPath matches more than one element.
 fn only_match(document: &Element, text: &str) -> Result<Vec<usize>, EditError> {
     match xpath::select(document, text)?.len() {
         0 | 1 => first_match(document, text),
@@ -560,7 +563,7 @@ fn at_place<'a>(document: &'a mut Element, place: &[usize]) -> Result<&'a mut El
         .ok_or_else(|| EditError::no_such("what the request names is gone"))
 }
 
-/// Finds what is to be deleted.
+/// Returns the index paths of the elements that match a delete request.
 fn matches(
     document: &Element,
     target: &Target,

@@ -1,42 +1,42 @@
-//! Bytes to text, in the encoding that an XML file names.
+//! Decodes XML files according to their declared encoding.
 
 use std::borrow::Cow;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
-/// Why the bytes of a file are no text.
+/// An error from decoding an XML file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EncodingError {
-    /// The first line names an encoding that is not known.
+    /// The XML declaration names an unknown encoding.
     #[error("its first line names the encoding `{0}`, which is not known here; save it as UTF-8")]
     Unknown(String),
-    /// There are bytes that the encoding does not have.
+    /// The file contains bytes that are invalid in its encoding.
     #[error(
         "line {line} has bytes that are no {encoding}; save it as UTF-8, or name its encoding in the \
          first line: <?xml version=\"1.0\" encoding=\"…\"?>"
     )]
     NotInIt {
-        /// The encoding it should have.
+        /// The expected encoding.
         encoding: &'static str,
-        /// The first such line.
+        /// The number of the first line with invalid bytes.
         line: usize,
     },
 }
 
 const UTF_8_MARK: &[u8] = "\u{feff}".as_bytes();
 
-/// Reads the bytes of an XML file as text: in the encoding of its byte-order mark, else in the one
-/// that its first line names, else as UTF-8.
+/// Decodes an XML file. The encoding comes from the byte-order mark or else the XML declaration,
+/// and defaults to UTF-8.
 ///
 /// # Errors
-/// When the encoding is not known, or the bytes are not in it.
+/// Returns an error if the encoding is unknown or the bytes are invalid in it.
 pub fn decode(bytes: Vec<u8>) -> Result<String, EncodingError> {
     let encoding = match Encoding::for_bom(&bytes) {
         Some((encoding, _)) => encoding,
         None => without_mark(&bytes)?,
     };
     if encoding == UTF_8 {
-        // nearly all files, which need no copy
+        // Nearly all files are UTF-8, so avoid a copy.
         let mut bytes = bytes;
         if bytes.starts_with(UTF_8_MARK) {
             bytes.drain(..UTF_8_MARK.len());
@@ -68,7 +68,7 @@ fn without_mark(bytes: &[u8]) -> Result<&'static Encoding, EncodingError> {
     }
     let Some(label) = declared(bytes) else { return Ok(UTF_8) };
     match Encoding::for_label(label) {
-        // a line that can be read byte by byte is in no encoding of two bytes
+        // A declaration that was readable as ASCII cannot really be UTF-16.
         Some(encoding) if [UTF_16LE, UTF_16BE].contains(&encoding) => Ok(UTF_8),
         Some(encoding) => Ok(encoding),
         None => Err(EncodingError::Unknown(String::from_utf8_lossy(label).into_owned())),
@@ -77,7 +77,7 @@ fn without_mark(bytes: &[u8]) -> Result<&'static Encoding, EncodingError> {
 
 /// Returns the encoding that `<?xml … encoding="…"?>` names.
 fn declared(bytes: &[u8]) -> Option<&[u8]> {
-    /// Nobody writes a longer declaration.
+    /// The maximum supported length of the XML declaration.
     const LENGTH_MAX: usize = 200;
     let declaration = bytes.strip_prefix(b"<?xml")?;
     let declaration = &declaration[..declaration.len().min(LENGTH_MAX)];

@@ -1,6 +1,6 @@
-//! The document: one XML tree (the CIB) that says what must run, and what is running.
+//! The CIB: an XML tree that holds the cluster's configuration and status.
 //!
-//! Everything here is pure: text and trees in, trees and errors out.
+//! This crate performs no I/O.
 
 pub mod acl;
 mod attributes;

@@ -1,33 +1,34 @@
-//! The state of a move between Pacemaker and Systole, stored in the configuration.
+//! The state of a migration between Pacemaker and Systole, stored in the CIB.
 //!
-//! Both programs keep unknown cluster properties and write them to `cib.xml` on every node. So two properties take
-//! the phase of the move, and the transient attributes that `cib.xml` lacks, from one program to the other.
+//! Both programs preserve unknown cluster properties and write them to `cib.xml` on every node. Two
+//! such properties carry the migration phase and the transient node attributes, which `cib.xml`
+//! otherwise lacks.
 
 use std::fmt;
 
 use crate::Element;
 
-/// The property with the [`Mark`], as `PHASE SECONDS`.
+/// The cluster property that holds the [`Mark`], as `PHASE SECONDS`.
 pub const MARK: &str = "systole-move";
 
-/// The property with the saved attributes, as XML.
+/// The cluster property that holds the saved transient attributes, as XML.
 pub const SAVED: &str = "systole-move-attributes";
 
 const MAINTENANCE: &str = "maintenance-mode";
 
-/// Attributes that belong to one run of the daemons, not to the node.
+/// The transient attributes that are not saved, because they apply only to one run of the daemons.
 const NOT_SAVED: [&str; 4] = ["shutdown", "terminate", "probe_complete", "#feature-set"];
 
-/// The phase of a move.
+/// The phase of a migration between Pacemaker and Systole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
-    /// Pacemaker runs, and the attributes are saved.
+    /// Pacemaker is running, and the transient attributes have been saved.
     Prepared,
-    /// Systole has taken the configuration over, and has not left maintenance mode yet.
+    /// Systole has imported the configuration and is still in maintenance mode.
     Arrived,
-    /// Systole runs, and the attributes are saved for Pacemaker.
+    /// Systole is running, and the transient attributes have been saved for Pacemaker.
     Leaving,
-    /// Pacemaker has taken the cluster back.
+    /// Pacemaker controls the cluster again.
     Left,
 }
 
@@ -38,29 +39,30 @@ const PHASES: [(Phase, &str); 4] = [
     (Phase::Left, "left"),
 ];
 
-/// The phase of a move, and when its attributes were saved.
+/// The migration marker in the CIB: the phase, and the time when the transient attributes were
+/// saved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mark {
-    /// The phase that the move has reached.
     pub phase: Phase,
-    /// Seconds since 1970, or 0 if nothing was saved.
+    /// The Unix time at which the attributes were saved, or 0 if none were saved.
     pub time: i64,
 }
 
 impl Mark {
-    /// Reads the mark of a document.
+    /// Reads the migration marker from a CIB.
     pub fn of(document: &Element) -> Option<Self> {
         let (phase, time) = property(document, MARK)?.split_once(' ')?;
         let (phase, _) = PHASES.into_iter().find(|(_, name)| *name == phase)?;
         Some(Self { phase, time: time.parse().ok()? })
     }
 
-    /// Returns the mark if only Pacemaker can have written this document: [`normalize`] leaves no such mark.
+    /// Returns the migration marker if it shows that Pacemaker wrote this CIB. Systole never stores
+    /// such a marker, because [`normalize`] rewrites it.
     pub fn of_pacemaker(document: &Element) -> Option<Self> {
         Self::of(document).filter(|mark| match mark.phase {
             Phase::Prepared | Phase::Left => true,
             Phase::Arrived => !is_in_maintenance(document),
-            // Pacemaker's DC writes its version with a build after a dash, and ours has none.
+            // Pacemaker's `dc-version` has a build ID after a dash, and Systole's does not.
             Phase::Leaving => {
                 !is_in_maintenance(document)
                     || property(document, "dc-version").is_some_and(|version| version.contains('-'))
@@ -80,13 +82,12 @@ impl fmt::Display for Mark {
 /// The transient state of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SavedNode {
-    /// Its number in corosync.conf.
+    /// The node ID in `corosync.conf`.
     pub id: String,
-    /// Its name.
     pub name: String,
-    /// Its transient attributes: those of agents and people, fail counts, promotion scores, and the unfencing.
+    /// The transient attributes, including fail counts, promotion scores and unfencing records.
     pub attributes: Vec<(String, String)>,
-    /// The resources that ran there.
+    /// The resources that were running on the node.
     pub running: Vec<String>,
 }
 
@@ -123,7 +124,7 @@ pub fn encode(nodes: &[SavedNode]) -> String {
     all.to_xml_compact()
 }
 
-/// Returns the saved nodes of a document; none if the property is missing or damaged.
+/// Returns the saved node states. The list is empty if the property is missing or malformed.
 pub fn saved(document: &Element) -> Vec<SavedNode> {
     let all =
         property(document, SAVED).and_then(|text| crate::parse(text).ok()).unwrap_or_default();
@@ -145,28 +146,29 @@ pub fn is_in_maintenance(document: &Element) -> bool {
     property(document, MAINTENANCE).is_some_and(model::is_true)
 }
 
-/// Returns the document as it would be after maintenance mode.
+/// Returns a copy of the CIB without the `maintenance-mode` property.
 pub fn without_maintenance(document: &Element) -> Element {
     let mut document = document.clone();
     remove_properties(&mut document, &[MAINTENANCE]);
     document
 }
 
-/// The effect of a configuration change on a move in progress.
+/// The effect of a configuration change on a migration in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// There is no move, or it goes on.
+    /// No migration is in progress, or the migration continues.
     None,
-    /// It drops the mark and stays in maintenance mode, as a configuration from before the move does.
+    /// The change removes the migration marker but keeps maintenance mode, for example by restoring
+    /// an older configuration.
     DropsMark,
-    /// It ends maintenance mode.
+    /// The change only ends maintenance mode.
     Ends,
-    /// It ends maintenance mode and changes more.
+    /// The change ends maintenance mode and also modifies the configuration.
     EndsAndChanges,
 }
 
 impl Effect {
-    /// Compares a stored document with its successor.
+    /// Classifies the change from `before` to `after`.
     pub fn of(before: &Element, after: &Element) -> Self {
         let rest = |document: &Element| {
             let mut document = document.clone();
@@ -183,7 +185,10 @@ impl Effect {
     }
 }
 
-/// Marks a document that Systole takes over. One in maintenance mode has running resources, with or without a mark.
+/// Updates the migration marker of a CIB that Systole imports.
+///
+/// In maintenance mode, resources may be running, so the phase becomes `Arrived` even if there was
+/// no marker. Otherwise the marker is removed.
 pub fn arrive(document: &mut Element) {
     let time = Mark::of(document).map_or(0, |mark| mark.time);
     remove_properties(document, &[MARK, SAVED]);
@@ -200,8 +205,10 @@ pub fn arrive(document: &mut Element) {
     }
 }
 
-/// Brings a changed document into a state that Systole may store: the move ends with maintenance mode, and a restored
-/// copy of Pacemaker's configuration does not pass for Pacemaker's own file.
+/// Updates the migration marker before Systole stores a changed CIB.
+///
+/// Leaving maintenance mode ends the migration. A restored copy of Pacemaker's configuration is
+/// marked again, so that it is not mistaken for a file that Pacemaker wrote.
 pub fn normalize(document: &mut Element) {
     if Mark::of_pacemaker(document).is_some() {
         arrive(document);

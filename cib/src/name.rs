@@ -1,25 +1,27 @@
-//! Names of elements and attributes: those of the formats cost nothing, others are shared text.
+//! Interned element and attribute names. Well-known names need no allocation, and other names are
+//! reference-counted.
 
 use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
 
-/// The name of an element or an attribute.
+/// The name of an element or attribute.
 ///
-/// A status section says the same hundred names some hundred thousand times.
+/// Names are interned because a status section repeats about a hundred names hundreds of thousands
+/// of times.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Name(Kind);
 
 #[derive(Clone, PartialEq, Eq)]
 enum Kind {
-    /// A place in [`KNOWN`]; a known name is never `Other`.
+    /// An index into [`KNOWN`]. A well-known name is never stored as `Other`.
     Known(u8),
     Other(Arc<str>),
 }
 
-/// Names that documents, histories and transition graphs are made of.
+/// The well-known names that occur in CIBs, operation histories and transition graphs.
 ///
-/// One for the whole program: a constant would be a table in each unit of code that knows a name.
+/// This is a `static` because a `const` would be duplicated in every codegen unit that uses it.
 #[rustfmt::skip]
 static KNOWN: [&str; 224] = [
     "CRM_meta_clone", "CRM_meta_clone_max", "CRM_meta_clone_node_max", "CRM_meta_container",
@@ -72,13 +74,15 @@ static KNOWN: [&str; 224] = [
     "with-rsc", "with-rsc-role",
 ];
 
-/// Slots of [`SLOTS`]: some four times as many as names, so that a look mostly finds at once.
+/// The size of [`SLOTS`]. It is about four times the number of names, so most lookups need one
+/// probe.
 const SLOT_COUNT: usize = 1024;
 
-/// A slot nobody sits in.
+/// The marker for an empty hash table slot.
 const FREE: u8 = u8::MAX;
 
-/// The places of the known names by what [`slot`] says of them, or as near behind as is free.
+/// A hash table with linear probing that maps the result of [`slot`] to the index of a well-known
+/// name.
 const SLOTS: [u8; SLOT_COUNT] = {
     assert!(KNOWN.len() < FREE as usize);
     let mut slots = [FREE; SLOT_COUNT];
@@ -97,14 +101,14 @@ const SLOTS: [u8; SLOT_COUNT] = {
     slots
 };
 
-/// The first and the last bytes of a name, which may overlap: with its length, they are all there
-/// is of a name that is not longer than both.
+/// The first and last bytes of a name, up to eight each, which may overlap. Together with the
+/// length, they identify any name of up to 16 bytes.
 type Ends = (u64, u64);
 
-/// How long a name may be for its ends to be all of it.
+/// The maximum length of a name that `Ends` covers completely.
 const BOTH_ENDS: usize = 2 * size_of::<u64>();
 
-/// The ends of the known names.
+/// The first and last bytes of each well-known name.
 static ENDS: [Ends; KNOWN.len()] = {
     let mut all = [(0, 0); KNOWN.len()];
     let mut place = 0;
@@ -129,9 +133,9 @@ const fn ends(name: &[u8]) -> Ends {
     }
 }
 
-/// Where to look for a name: a mixture of its length and its ends.
+/// Hashes a name's length and its first and last bytes to a table slot.
 const fn slot(length: usize, (first, last): Ends) -> usize {
-    // (the upper bits of a product with many bits come of all the lower ones)
+    // Multiplicative hashing: the upper bits of the product depend on all lower bits.
     const MIX: u64 = 0x9e37_79b9_7f4a_7c15;
     let mixed = (first ^ last.rotate_left(23) ^ length as u64).wrapping_mul(MIX);
     #[allow(clippy::cast_possible_truncation, reason = "ten bits fit")]
@@ -140,7 +144,7 @@ const fn slot(length: usize, (first, last): Ends) -> usize {
 }
 
 impl Name {
-    /// Returns the place of a known name in the table.
+    /// Returns the index of a well-known name, or `None` for any other name.
     pub(crate) fn place(text: &str) -> Option<u8> {
         let ends = ends(text.as_bytes());
         let mut at = slot(text.len(), ends);
@@ -160,7 +164,7 @@ impl Name {
         }
     }
 
-    /// Returns the known name in this place.
+    /// Returns the well-known name at this index.
     pub(crate) fn known(place: usize) -> &'static str {
         KNOWN[place]
     }

@@ -1,9 +1,8 @@
-//! What differs between two documents, as a patchset of format 2, and back.
+//! Creates and applies CIB patchsets in format 2, as written by `crm_diff`.
 //!
-//! A patchset lists what to delete, what to make, what to change and what to move, each by the
-//! path of names and ids that leads there. It is written as `crm_diff` writes it, and
-//! `apply(old, diff(old, new))` is `new` for all documents, also for those whose elements can't be
-//! told apart by name and id: such elements are deleted and made again.
+//! A patchset lists delete, create, modify and move operations, each with a path of names and IDs.
+//! `apply(old, diff(old, new))` equals `new` for all documents. Elements that cannot be identified
+//! by name and ID are deleted and recreated.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Write as _;
@@ -17,46 +16,46 @@ use crate::tree::{Content, Element};
 use crate::versions::Version;
 use crate::xml_reader::DEPTH_MAX;
 
-/// Why a patchset can't be applied.
+/// An error from applying a patchset.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PatchError {
-    /// The text is no patchset of a format known here.
+    /// The input is not a patchset in a supported format.
     #[error("this is no patchset: {0}")]
     NotAPatch(String),
-    /// The patchset was made for an older document than this.
+    /// The patchset is for an older version of the CIB.
     #[error(
         "the patch was made for version {source_version}, but the configuration is {found} already; make the patch anew"
     )]
     Stale {
-        /// What the patchset expects.
+        /// The version that the patchset expects.
         source_version: Version,
-        /// What the document has.
+        /// The version of the CIB.
         found: Version,
     },
-    /// The patchset was made for a newer document than this.
+    /// The patchset is for a newer version of the CIB.
     #[error(
         "the patch was made for version {source_version}, but the configuration is only {found}; get the newer configuration first"
     )]
     Ahead {
-        /// What the patchset expects.
+        /// The version that the patchset expects.
         source_version: Version,
-        /// What the document has.
+        /// The version of the CIB.
         found: Version,
     },
-    /// Something the patchset changes is not there.
+    /// An element that the patchset changes does not exist.
     #[error("the patch changes `{0}`, which the configuration does not have")]
     Missing(String),
-    /// The result could not be parsed again.
+    /// The result would exceed the parser's nesting limit.
     #[error(
         "the patch puts more than {DEPTH_MAX} elements inside each other; nest them less deeply"
     )]
     TooDeep,
-    /// The result is another document than the patchset was made from.
+    /// The digest of the result differs from the digest in the patchset.
     #[error(
         "the patched configuration has digest {found} instead of {expected}; the patch was made for another configuration"
     )]
     Digest {
-        /// The digest the patchset promises.
+        /// The digest in the patchset.
         expected: String,
         /// The digest of the result.
         found: String,
@@ -64,7 +63,7 @@ pub enum PatchError {
 }
 
 impl PatchError {
-    /// Returns the exit status that tools use for it.
+    /// Returns the exit status that command-line tools use for this error.
     pub fn code(&self) -> ExitCode {
         match self {
             Self::NotAPatch(_) | Self::TooDeep => ExitCode::DataErr,
@@ -76,7 +75,7 @@ impl PatchError {
     }
 }
 
-/// Returns the patchset that leads from `old` to `new`; without any `change` when they are equal.
+/// Returns the patchset that turns `old` into `new`. It has no `change` elements if both are equal.
 pub fn diff(old: &Element, new: &Element) -> Element {
     let mut patch = diff_unversioned(old, new);
     let version = |name: &str, of: &Element| {
@@ -93,7 +92,7 @@ pub fn diff(old: &Element, new: &Element) -> Element {
     patch
 }
 
-/// As [`diff`], but the patchset fits documents of any version (`crm_diff --no-version`).
+/// Like [`diff`], but the patchset applies to any CIB version (`crm_diff --no-version`).
 pub fn diff_unversioned(old: &Element, new: &Element) -> Element {
     let mut maker = Maker::default();
     if old.name() == new.name() && !has_text_change(old, new) {
@@ -110,8 +109,8 @@ pub fn diff_unversioned(old: &Element, new: &Element) -> Element {
     patch
 }
 
-/// Returns `new` with the attributes of each element in the order that they have in `old`: to other
-/// programs their order means nothing, and who compares two files wants to see no difference in it.
+/// Returns `new` with each element's attributes in the same order as in `old`. The order has no
+/// meaning, but keeping it avoids noise in text diffs.
 pub fn in_attribute_order_of(old: &Element, new: &Element) -> Element {
     let mut ordered = new.without_content();
     if !old.same_attributes(new) {
@@ -122,7 +121,7 @@ pub fn in_attribute_order_of(old: &Element, new: &Element) -> Element {
         }
         ordered.copy_attributes(&attributes);
     }
-    // siblings with the same name and id are paired in their order
+    // Siblings with the same name and ID are matched in document order.
     let mut siblings: BTreeMap<Key<'_>, VecDeque<&Element>> = BTreeMap::new();
     for child in old.children() {
         siblings.entry(key(child)).or_default().push_back(child);
@@ -142,12 +141,12 @@ pub fn in_attribute_order_of(old: &Element, new: &Element) -> Element {
     ordered
 }
 
-/// Adds the digest of the document the patchset leads to; [`apply`] then checks it.
+/// Adds the digest of the target CIB to the patchset, so that [`apply`] verifies the result.
 pub fn sign(patch: &mut Element, new: &Element) {
     patch.set("digest", digest::v2(new));
 }
 
-/// Tells whether a patchset changes nothing.
+/// Returns `true` if the patchset contains no changes.
 pub fn is_empty(patch: &Element) -> bool {
     patch.child("change").is_none()
 }
@@ -156,30 +155,31 @@ fn change(operation: &str, path: &str) -> Element {
     Element::new("change").with("operation", operation).with("path", path)
 }
 
-/// The step of a path that leads to this element from its parent.
+/// Returns the path step from an element's parent to the element.
 fn step(element: &Element) -> String {
     path::step(element.name(), element.id())
 }
 
-/// By what an element is found among its siblings.
+/// The name and ID that identify an element among its siblings.
 type Key<'a> = (&'a str, Option<&'a str>);
 
 fn key(element: &Element) -> Key<'_> {
-    // an id that no path can quote is no key
+    // An ID that cannot be quoted in a path cannot identify the element.
     (element.name(), element.id().filter(|id| path::quotable(id)))
 }
 
-/// Character data can't be told by a patchset: an element whose text changes is made again.
+/// Returns `true` if either element contains text and their contents differ. A patchset cannot
+/// describe text changes, so such an element is recreated.
 fn has_text_change(old: &Element, new: &Element) -> bool {
     let has_text = |of: &Element| of.content().iter().any(|c| matches!(c, Content::Text(_)));
     (has_text(old) || has_text(new)) && old.content() != new.content()
 }
 
-/// The children of one parent, paired.
+/// A matching between the children of the old and new versions of an element.
 struct Pairs<'a> {
-    /// For each content of the old parent the position of its counterpart in the new one.
+    /// For each old child, the index of the matching new child.
     to_new: Vec<Option<usize>>,
-    /// The reverse.
+    /// For each new child, the index of the matching old child.
     to_old: Vec<Option<usize>>,
     old: &'a [Content],
     new: &'a [Content],
@@ -210,7 +210,8 @@ impl<'a> Pairs<'a> {
         pairs
     }
 
-    /// A comment has no path by which it could be moved: one that would have to is made again.
+    /// Unmatches comments that have moved, so that they are recreated. A comment has no path, so a
+    /// patchset cannot move it.
     fn part_moved_comments(&mut self) {
         loop {
             let moved = self.moved();
@@ -227,7 +228,7 @@ impl<'a> Pairs<'a> {
         self.to_old[to] = Some(from);
     }
 
-    /// Tells which contents of the new parent stand elsewhere than before, created ones apart.
+    /// Returns the new indices of the children that have moved. Created children are not included.
     fn moved(&self) -> BTreeSet<usize> {
         let order: Vec<usize> = self.to_new.iter().copied().flatten().collect();
         if order.is_sorted() {
@@ -238,8 +239,10 @@ impl<'a> Pairs<'a> {
         if rest.is_sorted() { as_pacemaker } else { order.into_iter().collect() }
     }
 
-    /// Goes through the old order and counts each one's place in both orders; of one that differs
-    /// the farther end no longer counts for those after it.
+    /// Detects moved children with Pacemaker's algorithm.
+    ///
+    /// A child has moved if its rank differs between the old and the new order. It is then removed
+    /// from the order in which its rank is higher, which affects the ranks of later children.
     fn moved_as_pacemaker(&self, order: &[usize]) -> BTreeSet<usize> {
         let mut in_old = Counter::full(order.len());
         let mut in_new = Counter::empty(self.new.len());
@@ -275,7 +278,8 @@ fn keyed<'a>(
     })
 }
 
-/// Keys that several children share; a child without an id is ambiguous beside any namesake.
+/// Returns the keys that do not identify a single child. A child without an ID is ambiguous if any
+/// sibling has the same name.
 fn ambiguous_keys(content: &[Content]) -> Vec<Key<'_>> {
     let mut seen: BTreeMap<Key<'_>, usize> = BTreeMap::new();
     for content in content {
@@ -291,7 +295,7 @@ fn ambiguous_keys(content: &[Content]) -> Vec<Key<'_>> {
         .collect()
 }
 
-/// Counts marks below a place in logarithmic time (a Fenwick tree).
+/// A Fenwick tree that counts the marked positions below an index in logarithmic time.
 struct Counter(Vec<usize>);
 
 impl Counter {
@@ -328,7 +332,7 @@ struct Maker {
 }
 
 impl Maker {
-    /// Notes what of `old` is gone, in the old order; both have something in common at `path`.
+    /// Records the deletions below `path`, in the order of `old`.
     fn deletions(&mut self, old: &Element, new: &Element, path: &mut String) {
         if old.content() == new.content() {
             return;
@@ -361,7 +365,7 @@ impl Maker {
         }
     }
 
-    /// Notes what of `new` is other than before, in the new order.
+    /// Records the creations, modifications and moves at and below `path`, in the order of `new`.
     fn walk(&mut self, old: &Element, new: &Element, path: &mut String) {
         if !old.same_attributes(new) {
             self.changes.push(attribute_change(old, new, path));
@@ -422,8 +426,8 @@ fn attribute_change(old: &Element, new: &Element, path: &str) -> Element {
     change("modify", path).with_child(list).with_child(result)
 }
 
-/// Names of the attributes whose place differs, counted as for children, but with those that come
-/// and go counting.
+/// Returns the names of the attributes whose position has changed. The algorithm is the one used
+/// for children, but added and removed attributes also affect positions.
 fn moved_attributes<'a>(old: &'a Element, new: &'a Element) -> BTreeSet<&'a str> {
     let mut before: Vec<&str> = old.attributes().map(|(name, _)| name).collect();
     let mut after: Vec<&str> = new.attributes().map(|(name, _)| name).collect();
@@ -445,11 +449,11 @@ fn moved_attributes<'a>(old: &'a Element, new: &'a Element) -> BTreeSet<&'a str>
     moved
 }
 
-/// Applies a patchset to the document it was made for.
+/// Applies a patchset to a CIB.
 ///
 /// # Errors
-/// When the patchset is none, was made for another version of the document, changes what the
-/// document does not have, or leads elsewhere than its digest says.
+/// Returns an error if the patchset is malformed, is for another CIB version, refers to a missing
+/// element, or produces the wrong digest.
 pub fn apply(old: &Element, patch: &Element) -> Result<Element, PatchError> {
     check_format(patch)?;
     check_base(old, patch)?;
@@ -500,8 +504,8 @@ pub fn apply(old: &Element, patch: &Element) -> Result<Element, PatchError> {
     Ok(new)
 }
 
-/// What goes to which place under one parent; deeper parents come first, since a parent that is
-/// itself moved is found by its path all the while.
+/// The pending insertions with their positions, grouped by parent. Deeper parents sort first. A
+/// parent that moves can still be found by its path.
 type Placed = BTreeMap<(usize, Path), Vec<(usize, Placing)>>;
 
 enum Placing {
@@ -572,8 +576,8 @@ fn delete(root: &mut Element, path: &Path, at: Option<usize>) -> Result<(), Patc
     Ok(())
 }
 
-/// Takes out what moves, then puts everything in, lowest place first, so that each place is the
-/// final one.
+/// Applies the insertions and moves under one parent. Moved children are removed first. All
+/// children are then inserted in ascending order, so each position is final.
 fn place(root: &mut Element, path: &Path, group: Vec<(usize, Placing)>) -> Result<(), PatchError> {
     let parent = find(root, path)?;
     let sources = sources(parent, path, &group)?;
@@ -601,7 +605,7 @@ fn place(root: &mut Element, path: &Path, group: Vec<(usize, Placing)>) -> Resul
     Ok(())
 }
 
-/// Finds what moves, through one index for all of it: the place of each, none for what is made.
+/// Returns the current index of each moved child in `group`, and `None` for each created child.
 fn sources(
     parent: &Element,
     path: &Path,

@@ -1,4 +1,4 @@
-//! A patchset in sentences: what was changed, for people who look later.
+//! Describes the changes in a patchset in human-readable form.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -7,7 +7,7 @@ use crate::path::Path;
 use crate::secrets::Masking;
 use crate::tree::Element;
 
-/// Elements that only hold others; what is changed belongs to what has them.
+/// The container elements whose changes are attributed to the enclosing element.
 const HOLDERS: [&str; 6] = [
     "instance_attributes",
     "meta_attributes",
@@ -17,14 +17,14 @@ const HOLDERS: [&str; 6] = [
     "nvpair",
 ];
 
-/// Longer values are cut.
+/// The number of characters at which displayed values are truncated.
 const LETTERS_MAX: usize = 60;
 
-/// What can be in one another, and moves from one to the other.
+/// The element names of resources, which can be nested and can move between parents.
 const RESOURCES: [&str; 5] = ["primitive", "group", "clone", "master", "bundle"];
 
-/// Says what a patchset changes in a document, a phrase each: `web: target-role=Stopped (was Started)`.
-/// Secrets are masked.
+/// Describes each change in a patchset with a phrase such as
+/// `web: target-role=Stopped (was Started)`. Secrets are masked.
 pub fn in_words(before: &Element, patch: &Element, masking: &Masking<'_>) -> Vec<String> {
     let values = Values { before, masking };
     let (moves, changes) = (moves(before, patch), patch.children_named("change"));
@@ -34,7 +34,7 @@ pub fn in_words(before: &Element, patch: &Element, masking: &Masking<'_>) -> Vec
     phrases
 }
 
-/// Resources by id: each with what it is in, if that is one.
+/// A map from a resource ID to the resource and its parent resource, if any.
 type Places<'a> = BTreeMap<&'a str, (&'a Element, Option<&'a Element>)>;
 
 fn find_places<'a>(element: &'a Element, holder: Option<&'a Element>, found: &mut Places<'a>) {
@@ -50,7 +50,7 @@ fn find_places<'a>(element: &'a Element, holder: Option<&'a Element>, found: &mu
     }
 }
 
-/// Finds the resources that a patchset takes out in one place and puts in elsewhere: a phrase by the id of each.
+/// Describes each resource that a patchset moves to another parent, keyed by resource ID.
 fn moves<'a>(before: &'a Element, patch: &'a Element) -> BTreeMap<&'a str, String> {
     let (mut gone, mut made) = (Places::new(), Places::new());
     for change in patch.children_named("change") {
@@ -100,7 +100,7 @@ impl<'a> Values<'a> {
         elements
     }
 
-    /// Returns a value of an element's attribute, masked and shortened.
+    /// Returns an attribute value, masked and truncated for display.
     fn shown(&self, ancestors: &[&Element], element: &Element, attribute: (&str, &str)) -> String {
         cut(&self.masking.value(self.before, ancestors, element, attribute))
     }
@@ -114,7 +114,8 @@ impl<'a> Values<'a> {
         ))
     }
 
-    /// Describes an element that is added or removed. A holder is described by its contents.
+    /// Describes an added or removed element. For a container element, describes its children
+    /// instead.
     fn parts<'e>(
         &self,
         ancestors: &[&'e Element],
@@ -174,7 +175,7 @@ fn modified(values: &Values<'_>, path: &Path, change: &Element) -> Option<String
         let shown = |value| values.shown(&ancestors, old, (name, value));
         let (now, was) = (attribute.get("value").map(shown), old.get(name).map(shown));
         let comma = if text.is_empty() { "" } else { ", " };
-        // writing to a string does not fail
+        // Writing to a `String` cannot fail.
         let _written = match (now, was) {
             (Some(now), Some(was)) => write!(text, "{comma}{name}={now} (was {was})"),
             (Some(now), None) => write!(text, "{comma}{name}={now}"),
@@ -191,7 +192,7 @@ fn cut(value: &str) -> String {
     }
 }
 
-/// What people call an element: its kind and id.
+/// Returns a display name for an element, such as `resource web`.
 fn titled(element: &Element) -> String {
     let kind = match element.name() {
         "rsc_location" => "location constraint",
@@ -209,7 +210,8 @@ fn titled(element: &Element) -> String {
     }
 }
 
-/// `web: ` for what is changed inside of the resource `web`; nothing for what belongs to the whole.
+/// Returns a prefix that names the owner of the element at `path`, such as `web: `. Returns an
+/// empty string for cluster-wide settings.
 fn owner(before: &Element, path: &Path) -> String {
     let mut path = path.clone();
     loop {

@@ -1,26 +1,26 @@
-//! The path of one element: names with ids, as patchsets and `cibadmin --node-path` write it.
+//! Element paths made of names and IDs, as used by patchsets and `cibadmin --node-path`.
 
 use std::fmt;
 
 use crate::tree::{Content, Element};
 
-/// One step down.
+/// One component of a path: an element name and an optional ID.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Step {
     name: String,
     id: Option<String>,
 }
 
-/// Steps from the root on; the first is the root itself.
+/// A sequence of steps. The first step names the root element.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Path(Vec<Step>);
 
-/// A text that is no path.
+/// The error for a string that is not a valid path.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is not a path of names and ids, like /cib/configuration/resources/group[@id='g']")]
 pub struct NotAPath(pub String);
 
-/// Writes one step; an id with both kinds of quotes can't be written and is left out.
+/// Formats one path step. An ID that contains both kinds of quotes is omitted.
 pub fn step(name: &str, id: Option<&str>) -> String {
     match id {
         Some(id) if !id.contains('\'') => format!("{name}[@id='{id}']"),
@@ -29,7 +29,7 @@ pub fn step(name: &str, id: Option<&str>) -> String {
     }
 }
 
-/// Tells whether a step with this id can be written.
+/// Returns `true` if the ID can be quoted in a path.
 pub fn quotable(id: &str) -> bool {
     !(id.contains('\'') && id.contains('"'))
 }
@@ -47,17 +47,15 @@ impl fmt::Display for Path {
 }
 
 impl Step {
-    /// Returns the name of the element the step leads to.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Returns the id of the element the step leads to, when it names one.
     pub fn id(&self) -> Option<&str> {
         self.id.as_deref()
     }
 
-    /// Returns the place of the child this step leads to, in the parent's content.
+    /// Returns the index of the matching child in the parent's content.
     pub fn position(&self, parent: &Element) -> Option<usize> {
         let mut namesake = None;
         for (at, content) in parent.content().iter().enumerate() {
@@ -77,10 +75,11 @@ impl Step {
 }
 
 impl Path {
-    /// Reads `/cib/configuration/resources/group[@id='g']`; the empty text is above the root.
+    /// Parses a path such as `/cib/configuration/resources/group[@id='g']`. The empty string
+    /// denotes the parent of the root element.
     ///
     /// # Errors
-    /// When the text is anything else.
+    /// Returns an error if the syntax is invalid.
     pub fn parse(text: &str) -> Result<Self, NotAPath> {
         let refuse = || NotAPath(text.to_owned());
         let mut rest = text;
@@ -106,7 +105,7 @@ impl Path {
         Ok(Self(steps))
     }
 
-    /// Tells whether the path is empty, and so leads above the root element.
+    /// Returns `true` for the empty path, which denotes the parent of the root element.
     pub fn is_root(&self) -> bool {
         self.0.is_empty()
     }
@@ -116,18 +115,19 @@ impl Path {
         self.0.len()
     }
 
-    /// Tells whether there is no step.
+    /// Returns `true` if the path has no steps.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Returns the path of the parent and the last step; none for the root.
+    /// Splits the path into the parent's path and the last step. Returns `None` for the root
+    /// element.
     pub fn split_last(&self) -> Option<(Self, Step)> {
         let (last, parent) = self.0.split_last()?;
         (!parent.is_empty()).then(|| (Self(parent.to_vec()), last.clone()))
     }
 
-    /// Follows the path; the root goes by its name alone, since there is only one.
+    /// Returns the element at this path. The root element is matched by name only.
     pub fn find<'a>(&self, root: &'a Element) -> Option<&'a Element> {
         let (first, below) = self.0.split_first()?;
         if first.name != root.name() {
@@ -141,7 +141,7 @@ impl Path {
         })
     }
 
-    /// Returns where the path leads, as indices into the content of each element on the way.
+    /// Converts the path to a list of child indices, starting below the root.
     pub fn place(&self, root: &Element) -> Option<Vec<usize>> {
         let (first, below) = self.0.split_first()?;
         if first.name != root.name() {
@@ -158,7 +158,7 @@ impl Path {
         Some(place)
     }
 
-    /// Follows the path for changing.
+    /// Returns a mutable reference to the element at this path.
     pub fn find_mut<'a>(&self, root: &'a mut Element) -> Option<&'a mut Element> {
         self.find(root)?;
         self.0.iter().skip(1).try_fold(root, |element, step| {

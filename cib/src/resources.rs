@@ -1,16 +1,16 @@
-//! Which elements of a configuration are resources, and which of them hold others.
+//! Helpers for finding resources, their parents and their members in the CIB.
 
 use crate::Element;
 
-/// Elements that are resources.
+/// The element names of resources.
 pub const RESOURCES: [&str; 5] = ["primitive", "group", "clone", "master", "bundle"];
 
-/// Says whether an element is a resource.
+/// Returns `true` if the element is a resource.
 pub fn is_resource(element: &Element) -> bool {
     RESOURCES.contains(&element.name())
 }
 
-/// Finds the resource that directly holds another one.
+/// Returns the group, clone or bundle that directly contains the resource `id`.
 pub fn parent<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
     parent_in(cib.at(&["configuration", "resources"])?, id)
 }
@@ -26,7 +26,7 @@ pub fn members(element: &Element) -> impl Iterator<Item = &Element> {
     element.children().filter(|child| is_resource(child))
 }
 
-/// Returns all primitives of a document.
+/// Returns all primitive resources in the CIB.
 pub fn primitives(cib: &Element) -> impl Iterator<Item = &Element> {
     cib.at(&["configuration", "resources"])
         .into_iter()

@@ -1,4 +1,4 @@
-//! Secrets in a configuration: applies [`model::secret`] with the knowledge of each resource's agent.
+//! Masks secrets in the CIB, using [`model::secret`] and the metadata of each resource's agent.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -13,7 +13,7 @@ use crate::tree::{Content, Element};
 /// The names of the parameters that an agent's metadata marks as secret.
 pub type PrivateParameters = BTreeSet<String>;
 
-/// Attributes with free text, which may repeat a secret.
+/// The free-text attributes, which may contain a copy of a secret.
 const FREE_TEXT: [&str; 4] = ["description", "exit-reason", "options", "run-command"];
 
 /// Reads the secret parameters from the metadata of a resource agent or fence agent.
@@ -26,7 +26,7 @@ pub fn declared(metadata: &Element) -> PrivateParameters {
         let kind = option
             .and_then(|option| option.split_once("=["))
             .map(|(_, kind)| kind.trim_end_matches(']'));
-        // The key of a SCSI reservation names a node.
+        // The key of a SCSI reservation identifies a node and is not secret.
         let names_node = matches!(parameter.get("name"), Some("key" | "plug" | "port"));
         parameter.get("private").is_some_and(model::is_true)
             || parameter.child("content").and_then(|content| content.get("type"))
@@ -69,8 +69,8 @@ fn agent_named_by(element: &Element) -> Option<AgentSpec> {
     })
 }
 
-/// Returns the agents that get the instance attributes which are the last of `ancestors`. Those of a group or a clone
-/// go to each of its primitives.
+/// Returns the agents that receive the `instance_attributes` set at the end of `ancestors`. The set
+/// of a group or clone applies to all of its primitives.
 fn agents_around(document: &Element, ancestors: &[&Element]) -> Vec<AgentSpec> {
     let is_owner = |element: &&&Element| is_resource(element) || element.name() == "template";
     let is_parameter = ancestors.last().is_some_and(|set| set.name() == "instance_attributes");
@@ -109,12 +109,12 @@ impl<'a> Masking<'a> {
         Self { lookup: Box::new(lookup), agents: RefCell::default() }
     }
 
-    /// Masks by names and shapes only.
+    /// Creates a masker that detects secrets only by parameter name and value format.
     pub fn without_metadata() -> Self {
         Self::new(|_| Some(PrivateParameters::new()))
     }
 
-    /// Returns the name under which an attribute is judged, and whether an agent's metadata marks it.
+    /// Returns the name to test for secrecy, and whether agent metadata marks the value as private.
     fn classify<'e>(
         &self,
         document: &Element,
@@ -139,7 +139,8 @@ impl<'a> Masking<'a> {
         }
     }
 
-    /// Masks a present or former value of an element's attribute. `ancestors` end with the element's parent.
+    /// Masks a current or previous attribute value. The last entry of `ancestors` is the element's
+    /// parent.
     pub fn value<'v>(
         &self,
         document: &Element,
@@ -151,7 +152,7 @@ impl<'a> Masking<'a> {
         secret::mask(name, value, is_private)
     }
 
-    /// Teaches a scrubber all secrets of a document.
+    /// Registers all secrets of the CIB with `scrubber`.
     pub fn teach(&self, document: &Element, scrubber: &mut Scrubber) {
         self.teach_below(document, &mut vec![document], scrubber);
     }
@@ -168,8 +169,8 @@ impl<'a> Masking<'a> {
         }
     }
 
-    /// Returns a copy of a document with its secrets masked. The scrubber cleans descriptions, comments and the
-    /// messages of agents.
+    /// Returns a copy of the CIB with its secrets masked. `scrubber` removes secrets from
+    /// descriptions, comments and agent messages.
     pub fn document(&self, document: &Element, scrubber: &Scrubber) -> Element {
         self.copy(document, &mut Vec::new(), document, scrubber)
     }

@@ -1,34 +1,33 @@
-//! Writing a document piece by piece, for those too large to be built as a tree first.
+//! A streaming XML writer for documents that are too large to build as a tree.
 
 use std::io;
 
 use crate::xml::escape;
 
-/// So much is gathered before it is handed on: a few pages, which are then used again and again.
+/// The number of bytes to buffer before writing. The small buffer is reused.
 const CHUNK: usize = 16 * 1024;
 
-/// Writes elements as they are told, in the form of [`crate::Element::to_xml`].
+/// A streaming XML writer that produces the same format as [`crate::Element::to_xml`].
 #[derive(Debug)]
 pub struct XmlStream<W> {
     out: W,
     buffer: String,
-    /// Names of the elements that are open, outermost first.
+    /// The names of the open elements, outermost first.
     open: Vec<&'static str>,
-    /// The innermost one's start tag is not finished: attributes may follow.
+    /// `true` while the innermost start tag is unfinished, so that attributes can be added.
     in_tag: bool,
-    /// The first failure of `out`; nothing is written after it.
+    /// The first write error. Nothing is written after it.
     failed: Option<io::Error>,
 }
 
 impl<W: io::Write> XmlStream<W> {
-    /// Begins a document.
     pub fn new(out: W) -> Self {
-        // what is begun below the limit may end above it
+        // The buffer can grow beyond `CHUNK` before it is flushed.
         let buffer = String::with_capacity(CHUNK + CHUNK / 4);
         Self { out, buffer, open: Vec::new(), in_tag: false, failed: None }
     }
 
-    /// Begins an element in the one that is open.
+    /// Starts a child of the current element.
     pub fn open(&mut self, name: &'static str) {
         self.finish_tag();
         self.indent();
@@ -38,12 +37,12 @@ impl<W: io::Write> XmlStream<W> {
         self.in_tag = true;
     }
 
-    /// Gives the element that was just begun an attribute.
+    /// Adds an attribute to the element that was just opened.
     pub fn attribute(&mut self, name: &str, value: &str) {
         self.attribute_of(name, &[value]);
     }
 
-    /// As [`Self::attribute`], with a value that is these pieces in a row.
+    /// Like [`Self::attribute`], but concatenates `pieces` to form the value.
     pub fn attribute_of(&mut self, name: &str, pieces: &[&str]) {
         self.buffer.push(' ');
         self.buffer.push_str(name);
@@ -71,10 +70,10 @@ impl<W: io::Write> XmlStream<W> {
         }
     }
 
-    /// Hands on what is left and gives the writer back.
+    /// Flushes the buffer and returns the underlying writer.
     ///
     /// # Errors
-    /// The writer's first failure.
+    /// Returns the first write error.
     pub fn finish(mut self) -> io::Result<W> {
         self.flush();
         match self.failed {

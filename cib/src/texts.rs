@@ -1,8 +1,8 @@
-//! The text of a document that changes piece by piece: what has not changed is not written again.
+//! Incremental XML serialization that caches the text of unchanged sections.
 //!
-//! Trees share what they have in common, so a section that is the same piece of memory has the same
-//! text. A document of a megabyte takes milliseconds to write; one that differs in one section from
-//! the document before takes the time of that section.
+//! Versions of a CIB share unchanged subtrees, so a section at the same address has the same text.
+//! Serializing a megabyte takes milliseconds, but with the cache only the changed sections take
+//! time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,25 +10,26 @@ use std::sync::Arc;
 use crate::tree::{Content, Element};
 use crate::xml::is_mixed;
 
-/// The depth at which texts are kept: sections of the configuration, nodes in the status.
+/// The depth of the cached subtrees, which are the configuration sections and the `node_state`
+/// elements.
 const DEPTH: usize = 2;
 
-/// Texts of the sections of a document.
+/// A cache of the serialized sections of a CIB.
 #[derive(Debug, Default)]
 pub struct Texts {
-    /// By the section's address, which stands for nothing else as long as the section is kept here.
+    /// The cached texts, keyed by section address. Holding the `Arc` prevents reuse of the address.
     kept: BTreeMap<usize, (Arc<Element>, Arc<str>)>,
 }
 
 impl Texts {
-    /// Forgets all that is no part of this document.
+    /// Evicts all sections that are not part of `document`.
     pub fn keep_only(&mut self, document: &Element) {
         let parts = document.children().flat_map(Element::shared_children);
         let addresses: BTreeSet<usize> = parts.map(address).collect();
         self.kept.retain(|address, _| addresses.contains(address));
     }
 
-    /// Returns what [`Element::to_xml`] returns, and keeps the texts of the sections.
+    /// Serializes like [`Element::to_xml`], using and updating the cache.
     pub fn text(&mut self, document: &Element) -> String {
         let mut out = String::with_capacity(self.kept.values().map(|(_, text)| text.len()).sum());
         self.write(document, 0, &mut out);

@@ -1,25 +1,25 @@
-//! The tree itself: elements that keep the order of their attributes and children.
+//! An XML tree that preserves the order of attributes and children.
 //!
-//! Children are shared (`Arc`), so that a copy of a document costs one pointer a child of the
-//! root, and changing a copy copies only the path to the change.
+//! Children are shared through `Arc`. A clone copies one pointer per child of the root, and a
+//! modification copies only the path to the changed element.
 
 use std::sync::Arc;
 
 use crate::attributes::{Attributes, Iter};
 use crate::name::Name;
 
-/// What an element holds, in document order.
+/// A child node of an element.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Content {
     /// A child element.
     Element(Arc<Element>),
-    /// Character data that is not only white space, unescaped.
+    /// Unescaped text that is not only white space.
     Text(Arc<str>),
     /// A comment, without its `<!--` and `-->`.
     Comment(Arc<str>),
 }
 
-/// One element with its attributes and all below it.
+/// An XML element with its attributes and content.
 #[derive(Clone, Debug, Default)]
 pub struct Element {
     name: Name,
@@ -29,7 +29,7 @@ pub struct Element {
 }
 
 impl PartialEq for Element {
-    /// Compares names, attributes and content with their order; not the line numbers.
+    /// Compares names, attributes and content, including their order. Line numbers are ignored.
     fn eq(&self, other: &Self) -> bool {
         self.name == other.name
             && self.attributes == other.attributes
@@ -40,46 +40,45 @@ impl PartialEq for Element {
 impl Eq for Element {}
 
 impl Element {
-    /// Makes an element without attributes or content.
+    /// Creates an element without attributes or content.
     pub fn new(name: impl AsRef<str>) -> Self {
         Self { name: name.as_ref().into(), ..Self::default() }
     }
 
-    /// Makes an element as it is read.
+    /// Creates an element from the parser's output.
     pub(crate) fn read(name: Name, attributes: Attributes, line: u32) -> Self {
         Self { name, attributes, content: Vec::new(), line }
     }
 
-    /// Returns the element with one attribute more; for building in one expression.
+    /// Sets an attribute and returns the element, for chaining.
     #[must_use]
     pub fn with(mut self, key: &str, value: impl AsRef<str>) -> Self {
         self.set(key, value);
         self
     }
 
-    /// Returns the element with one child more; for building in one expression.
+    /// Appends a child and returns the element, for chaining.
     #[must_use]
     pub fn with_child(mut self, child: impl Into<Arc<Element>>) -> Self {
         self.push(child);
         self
     }
 
-    /// Returns the element's name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Changes the element's name (an upgrade renames `master` to `clone`).
+    /// Changes the element's name.
     pub fn rename(&mut self, name: impl AsRef<str>) {
         self.name = name.as_ref().into();
     }
 
-    /// Returns the line of the source text this element began on; 0 when it was made here.
+    /// Returns the source line on which the element starts, or 0 if it was not parsed from text.
     pub fn line(&self) -> u32 {
         self.line
     }
 
-    /// Notes the line of the source text.
+    /// Sets the source line number.
     pub fn set_line(&mut self, line: u32) {
         self.line = line;
     }
@@ -94,12 +93,12 @@ impl Element {
         self.get("id")
     }
 
-    /// Sets an attribute: in place when it is there, else after the others.
+    /// Replaces the value of an attribute in place, or appends the attribute if it is new.
     pub fn set(&mut self, key: &str, value: impl AsRef<str>) {
         self.attributes.set(key, value.as_ref());
     }
 
-    /// Takes an attribute away and returns its value.
+    /// Removes an attribute and returns its value.
     pub fn unset(&mut self, key: &str) -> Option<String> {
         self.attributes.unset(key)
     }
@@ -109,17 +108,17 @@ impl Element {
         self.attributes.iter()
     }
 
-    /// Takes over all attributes of another element in its order, in place of those here.
+    /// Replaces all attributes with those of `other`.
     pub fn copy_attributes(&mut self, other: &Self) {
         self.attributes.clone_from(&other.attributes);
     }
 
-    /// Tells whether both have the same attributes with the same values in the same order.
+    /// Returns `true` if both elements have the same attributes and values in the same order.
     pub fn same_attributes(&self, other: &Self) -> bool {
         self.attributes == other.attributes
     }
 
-    /// Returns a copy without anything inside.
+    /// Returns a copy with the same name and attributes but no content.
     #[must_use]
     pub fn without_content(&self) -> Self {
         Self {
@@ -130,22 +129,22 @@ impl Element {
         }
     }
 
-    /// Sorts the attributes by name, as digests of operations want them.
+    /// Sorts the attributes by name, as operation digests require.
     pub fn sort_attributes(&mut self) {
         self.attributes.sort();
     }
 
-    /// Returns everything inside, comments and text included.
+    /// Returns all child nodes, including comments and text.
     pub fn content(&self) -> &[Content] {
         &self.content
     }
 
-    /// Returns everything inside for changing.
+    /// Returns a mutable reference to the child nodes.
     pub fn content_mut(&mut self) -> &mut Vec<Content> {
         &mut self.content
     }
 
-    /// Returns the character data directly inside, joined.
+    /// Returns the concatenated text directly inside this element.
     pub fn text(&self) -> String {
         self.content
             .iter()
@@ -161,7 +160,7 @@ impl Element {
         self.shared_children().map(|child| &**child)
     }
 
-    /// Returns the child elements in order, as the shared pointers they are.
+    /// Returns the `Arc` of each child element, in order.
     pub fn shared_children(&self) -> impl DoubleEndedIterator<Item = &Arc<Element>> {
         self.content.iter().filter_map(|c| match c {
             Content::Element(child) => Some(child),
@@ -169,7 +168,7 @@ impl Element {
         })
     }
 
-    /// Returns the child elements for changing; a shared one is copied first.
+    /// Returns mutable references to the child elements. Shared children are cloned first.
     pub fn children_mut(&mut self) -> impl Iterator<Item = &mut Element> {
         self.content.iter_mut().filter_map(|c| match c {
             Content::Element(child) => Some(Arc::make_mut(child)),
@@ -182,7 +181,7 @@ impl Element {
         self.children().find(|child| child.name() == name)
     }
 
-    /// Returns the first child element with this name for changing.
+    /// Returns a mutable reference to the first child element with this name.
     pub fn child_mut(&mut self, name: &str) -> Option<&mut Element> {
         self.content.iter_mut().find_map(|c| match c {
             Content::Element(child) if child.name() == name => Some(Arc::make_mut(child)),
@@ -190,7 +189,7 @@ impl Element {
         })
     }
 
-    /// Returns the first child element with this name for changing, made at the end if missing.
+    /// Returns a mutable reference to a child element with this name. Appends one if none exists.
     pub fn child_or_insert(&mut self, name: &str) -> &mut Element {
         if self.child(name).is_none() {
             self.push(Element::new(name));
@@ -210,12 +209,12 @@ impl Element {
         self.children().filter(move |child| child.name() == name)
     }
 
-    /// Follows a path of child names from here (`["configuration", "resources"]`).
+    /// Returns the descendant at a path of child names, such as `["configuration", "resources"]`.
     pub fn at(&self, path: &[&str]) -> Option<&Element> {
         path.iter().try_fold(self, |element, name| element.child(name))
     }
 
-    /// Follows a path of child names for changing.
+    /// Returns a mutable reference to the descendant at a path of child names.
     pub fn at_mut(&mut self, path: &[&str]) -> Option<&mut Element> {
         path.iter().try_fold(self, |element, name| element.child_mut(name))
     }
@@ -225,7 +224,7 @@ impl Element {
         self.content.push(Content::Element(child.into()));
     }
 
-    /// Takes away the first child element for which `is_it` holds and returns it.
+    /// Removes and returns the first child element that matches the predicate.
     pub fn remove_child(
         &mut self,
         mut is_it: impl FnMut(&Element) -> bool,
@@ -240,7 +239,7 @@ impl Element {
         }
     }
 
-    /// Keeps only the child elements for which `keep` holds; text and comments stay.
+    /// Removes the child elements for which `keep` returns `false`. Text and comments are kept.
     pub fn retain_children(&mut self, mut keep: impl FnMut(&Element) -> bool) {
         self.content.retain(|c| match c {
             Content::Element(child) => keep(child),
@@ -248,17 +247,18 @@ impl Element {
         });
     }
 
-    /// Returns this element and all below it, parents before children, in document order.
+    /// Returns this element and all its descendants in document order.
     pub fn descendants(&self) -> Descendants<'_> {
         Descendants { stack: vec![self] }
     }
 
-    /// Finds the element with this `id`, here or below; the first in document order.
+    /// Returns the first element with this `id`, searching this element and its descendants.
     pub fn find_id(&self, id: &str) -> Option<&Element> {
         self.descendants().find(|element| element.id() == Some(id))
     }
 
-    /// Finds the element with this `id` for changing; copies only the path to it.
+    /// Returns a mutable reference to the first element with this `id`. Only the path to that
+    /// element is cloned.
     pub fn find_id_mut(&mut self, id: &str) -> Option<&mut Element> {
         let mut place = Vec::new();
         if !self.place_of_id(id, &mut place) {
@@ -270,7 +270,8 @@ impl Element {
         })
     }
 
-    /// Tells whether this `id` is here or below, and where: the places to go to, the last one first.
+    /// Returns `true` if this subtree contains `id`. Appends the child indices that lead to it to
+    /// `place`, innermost first.
     fn place_of_id(&self, id: &str, place: &mut Vec<usize>) -> bool {
         if self.id() == Some(id) {
             return true;
@@ -284,7 +285,7 @@ impl Element {
     }
 }
 
-/// Walks a tree in document order.
+/// An iterator over a subtree in document order.
 #[derive(Debug)]
 pub struct Descendants<'a> {
     stack: Vec<&'a Element>,

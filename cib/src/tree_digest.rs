@@ -1,8 +1,8 @@
-//! A digest of a document that changes piece by piece: what has not changed is not digested again.
+//! An incremental CIB digest that reuses the digests of unchanged subtrees.
 //!
-//! Made of the digests of an element's children where [`crate::digest::v2`] is made of the whole
-//! text, and blind for the same notes. Trees share what they have in common, so that most digests
-//! of a document are those of the document before.
+//! An element's digest is computed from the digests of its children, whereas [`crate::digest::v2`]
+//! hashes the whole text. Both ignore the same origin attributes. Versions of a CIB share unchanged
+//! subtrees, so most digests come from the cache.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,31 +13,33 @@ use crate::digest::{PROVENANCE, hex};
 use crate::tree::{Content, Element};
 use crate::xml::is_mixed;
 
-/// The depth below which an element is digested as one text: what is in a section.
+/// The depth at which a whole subtree is hashed as text. These subtrees are the children of the
+/// sections.
 const DEPTH: usize = 3;
 
-/// So many parts are kept in any case.
+/// The number of stale cache entries that is always tolerated.
 const PARTS_MIN: usize = 64;
 
-/// Begins each digest of this form, so that none is taken for one of another.
+/// The prefix that distinguishes tree digests from other digests.
 const FORM: &str = "tree-";
 
 type Bytes = [u8; 16];
 
-/// Digests of the parts of the documents that were digested last.
+/// A cache of the subtree digests of recently hashed CIBs.
 #[derive(Clone, Debug, Default)]
 pub struct TreeDigests {
-    /// By the part's address, which stands for nothing else as long as the part is kept here.
+    /// The cached digests, keyed by subtree address. Holding the `Arc` prevents reuse of the
+    /// address.
     kept: BTreeMap<usize, (Arc<Element>, Bytes)>,
 }
 
-/// Tells whether a digest is one of this form.
+/// Returns `true` if `digest` is a tree digest.
 pub fn is_tree_digest(digest: &str) -> bool {
     digest.starts_with(FORM)
 }
 
 impl TreeDigests {
-    /// Returns the document's digest, and keeps those of its parts for the next one.
+    /// Returns the digest of the CIB and caches the digests of its subtrees.
     pub fn digest(&mut self, document: &Element) -> String {
         let bytes = self.element(document, 0);
         if self.kept.len() > PARTS_MIN + 2 * parts(document, 0, &mut |_| {}) {
@@ -46,7 +48,7 @@ impl TreeDigests {
         format!("{FORM}{}", hex(&bytes))
     }
 
-    /// Forgets what former documents had and this one does not.
+    /// Evicts all subtrees that are not part of `document`.
     fn keep_only(&mut self, document: &Element) {
         let mut addresses = BTreeSet::new();
         parts(document, 0, &mut |part| {
@@ -87,12 +89,12 @@ impl TreeDigests {
     }
 }
 
-/// Tells whether an element is digested as one text.
+/// Returns `true` if the element is hashed as text, not from the digests of its children.
 fn is_leaf(element: &Element, depth: usize) -> bool {
     depth == DEPTH || element.content().is_empty() || is_mixed(element)
 }
 
-/// Counts the parts of an element that have digests of their own, and calls `each` with them.
+/// Calls `each` for every subtree that has its own digest, and returns their number.
 fn parts(element: &Element, depth: usize, each: &mut impl FnMut(&Arc<Element>)) -> usize {
     if is_leaf(element, depth) {
         return 0;
@@ -126,7 +128,7 @@ mod tests {
         for step in 0..200 {
             let digest = kept.digest(&document);
             assert!(is_tree_digest(&digest));
-            // another replica has read the text
+            // Simulate another replica, which parses the CIB from text.
             let read = parse(&document.to_xml()).unwrap();
             assert_eq!(TreeDigests::default().digest(&read), digest, "step {step}");
             assert!(!seen.contains(&digest), "step {step} changed nothing");

@@ -1,17 +1,17 @@
-//! `admin_epoch.epoch.num_updates`: which of two documents is newer, and how a change counts.
+//! CIB versions (`admin_epoch.epoch.num_updates`) and the rules for incrementing them.
 
 use std::fmt;
 
 use crate::tree::Element;
 
-/// A document's version; ordered as Pacemaker compares documents.
+/// A CIB version, ordered as in Pacemaker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Version {
-    /// Raised by administrators only, to win over everything made before.
+    /// The counter that only administrators increment, to supersede all earlier CIBs.
     pub admin_epoch: u64,
-    /// Raised by every change of the configuration.
+    /// The counter of configuration changes.
     pub epoch: u64,
-    /// Raised by every other change; starts again at 0 with each epoch.
+    /// The counter of all other changes. It restarts at 0 with each epoch.
     pub num_updates: u64,
 }
 
@@ -22,11 +22,11 @@ impl fmt::Display for Version {
 }
 
 impl Version {
-    /// Names of the three attributes in their order of weight.
+    /// The names of the version attributes, most significant first.
     pub const ATTRIBUTES: [&'static str; 3] = ["admin_epoch", "epoch", "num_updates"];
 
-    /// Reads the version off a document (or a patch's `source`); what is missing or no number
-    /// counts as 0.
+    /// Reads the version of a CIB or of a patch's `source` element. Missing or invalid numbers
+    /// count as 0.
     pub fn of(element: &Element) -> Self {
         let number = |key| element.get(key).and_then(|v| v.trim().parse().ok()).unwrap_or(0);
         Self {
@@ -36,7 +36,7 @@ impl Version {
         }
     }
 
-    /// Writes the version onto a document.
+    /// Sets the version attributes of `element`.
     pub fn write(self, element: &mut Element) {
         element.set("epoch", self.epoch.to_string());
         element.set("num_updates", self.num_updates.to_string());
@@ -49,25 +49,27 @@ impl Version {
         Self { epoch: self.epoch.saturating_add(1), num_updates: 0, ..self }
     }
 
-    /// Returns the version after a change of anything else.
+    /// Returns the version after a change outside the configuration.
     #[must_use]
     pub fn next_update(self) -> Self {
         Self { num_updates: self.num_updates.saturating_add(1), ..self }
     }
 }
 
-/// How far a change reaches.
+/// The scope of a CIB change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reach {
-    /// Nothing differs but the version.
+    /// At most the version differs.
     Nothing,
-    /// Only what the cluster itself keeps: the status section, who is DC, quorum.
+    /// Only data that the cluster maintains differs, such as the status section, the DC or the
+    /// quorum state.
     Status,
-    /// What an administrator wrote.
+    /// The configuration differs.
     Configuration,
 }
 
-/// Attributes of `<cib>` that the cluster keeps; a change of them is no change of configuration.
+/// The attributes of `<cib>` that the cluster maintains. Changing them is not a configuration
+/// change.
 const CLUSTER_KEPT: [&str; 8] = [
     "have-quorum",
     "dc-uuid",
@@ -79,7 +81,7 @@ const CLUSTER_KEPT: [&str; 8] = [
     "no-quorum-panic",
 ];
 
-/// Tells how far apart two documents are.
+/// Returns the scope of the change from `old` to `new`.
 pub fn reach(old: &Element, new: &Element) -> Reach {
     let attributes = |of: &Element, kept: bool| -> Vec<(String, String)> {
         let mut found: Vec<_> = of
@@ -115,9 +117,11 @@ pub fn reach(old: &Element, new: &Element) -> Reach {
     }
 }
 
-/// Gives `new`, made from `old` by one change, its version: a changed configuration gets the next
-/// epoch, any other change the next update. A change that raised `admin_epoch` or `epoch` itself
-/// keeps those and counts as an update.
+/// Sets the version of `new`, which is `old` after one change.
+///
+/// A configuration change increments `epoch`, and any other change increments `num_updates`. If the
+/// change itself raised `admin_epoch` or `epoch`, those values are kept and `num_updates` is
+/// incremented.
 pub fn bump(old: &Element, new: &mut Element) {
     let (before, written) = (Version::of(old), Version::of(new));
     let next = if (written.admin_epoch, written.epoch) > (before.admin_epoch, before.epoch) {

@@ -1,4 +1,4 @@
-//! Tree to text.
+//! XML serialization.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::tree::{Content, Element};
 
-/// Writes text as it stands in an attribute's value or between tags, as Pacemaker 3 does.
+/// Appends `text` escaped for an attribute value or element content, as Pacemaker 3 does.
 pub(crate) fn escape(text: &str, in_attribute: bool, out: &mut String) {
     if is_plain(text.as_bytes()) {
         out.push_str(text);
@@ -27,8 +27,8 @@ pub(crate) fn escape(text: &str, in_attribute: bool, out: &mut String) {
     }
 }
 
-/// Tells whether a text has a character that XML has no way to write, such as most control
-/// characters: a file with one is unreadable for other programs.
+/// Returns `true` if `text` contains a character that XML cannot represent, such as most control
+/// characters. Other programs cannot parse a file that contains one.
 pub(crate) fn has_unwritable(text: &str) -> bool {
     !is_plain(text.as_bytes()) && text.contains(is_unwritable)
 }
@@ -37,15 +37,15 @@ fn is_unwritable(c: char) -> bool {
     matches!(c, '\0'..='\x08' | '\x0b' | '\x0c' | '\x0e'..='\x1f' | '\u{fffe}' | '\u{ffff}')
 }
 
-/// Returns a text for people, such as what a program said, with `?` for each character that XML has
-/// no way to write.
+/// Replaces each character that XML cannot represent with `?`. This is intended for display text
+/// such as program output.
 pub fn printable(text: &str) -> Cow<'_, str> {
     if has_unwritable(text) { text.replace(is_unwritable, "?").into() } else { text.into() }
 }
 
-/// Tells whether all bytes stand for themselves.
+/// Returns `true` if all bytes are printable ASCII and need no escaping.
 fn is_plain(text: &[u8]) -> bool {
-    // no early end: a register's bytes are looked at at once
+    // Avoid an early exit within a chunk, so that the compiler can vectorize the check.
     let (registers, rest) = text.as_chunks::<16>();
     let special = |bytes: &[u8; 16]| bytes.iter().fold(false, |any, b| any | is_special(*b));
     !registers.iter().any(special) && !rest.iter().any(|b| SPECIAL[usize::from(*b)])
@@ -55,7 +55,7 @@ const fn is_special(byte: u8) -> bool {
     !matches!(byte, b' '..=b'~') | matches!(byte, b'&' | b'<' | b'>' | b'"')
 }
 
-/// What [`is_special`] says of each byte.
+/// A lookup table for [`is_special`].
 static SPECIAL: [bool; 256] = {
     let mut special = [false; 256];
     let mut byte = 0;
@@ -70,26 +70,26 @@ static SPECIAL: [bool; 256] = {
 };
 
 impl Element {
-    /// Writes the tree indented by two spaces a level, one element a line, ending in a newline.
+    /// Serializes the tree with one element per line, two-space indentation and a final newline.
     pub fn to_xml(&self) -> String {
         let mut out = String::new();
         self.write(&mut out, Some(0), &[]);
         out
     }
 
-    /// Writes the tree without any white space between elements, as digests and the wire want it.
+    /// Serializes the tree without white space between elements, for digests and network messages.
     pub fn to_xml_compact(&self) -> String {
         self.to_xml_without(&[])
     }
 
-    /// Writes the tree as [`Self::to_xml_compact`] does, but for attributes of these names.
+    /// Like [`Self::to_xml_compact`], but omits the attributes named in `left_out`.
     pub(crate) fn to_xml_without(&self, left_out: &[&str]) -> String {
         let mut out = String::new();
         self.write(&mut out, None, left_out);
         out
     }
 
-    /// Appends the tree; `level` is the indentation, none for a single line.
+    /// Appends the serialized tree. `level` is the indentation level, or `None` for compact output.
     pub(crate) fn write(&self, out: &mut String, level: Option<usize>, left_out: &[&str]) {
         if self.content().is_empty() {
             self.write_start_open(out, level, left_out);
@@ -97,7 +97,7 @@ impl Element {
             return newline(out, level);
         }
         if is_mixed(self) {
-            // white space would change it
+            // Indentation would change the text content.
             self.write_start_open(out, level, left_out);
             out.push('>');
             self.content().iter().for_each(|content| content.write(out, None, left_out));
@@ -110,14 +110,14 @@ impl Element {
         self.write_end(out, level);
     }
 
-    /// Appends all that comes before the content of an element that has some, and no text in it.
+    /// Appends the start tag of an element that has children but no text.
     pub(crate) fn write_start(&self, out: &mut String, level: Option<usize>, left_out: &[&str]) {
         self.write_start_open(out, level, left_out);
         out.push('>');
         newline(out, level);
     }
 
-    /// Appends all that comes after the content of an element that has some, and no text in it.
+    /// Appends the end tag of an element that has children but no text.
     pub(crate) fn write_end(&self, out: &mut String, level: Option<usize>) {
         indent(out, level);
         self.write_end_tag(out);
@@ -148,7 +148,7 @@ impl Element {
 }
 
 impl Content {
-    /// Appends this; `level` is the indentation, none for a single line.
+    /// Appends the serialized node. `level` is the indentation level, or `None` for compact output.
     pub(crate) fn write(&self, out: &mut String, level: Option<usize>, left_out: &[&str]) {
         match self {
             Self::Element(child) => child.write(out, level, left_out),
@@ -162,7 +162,7 @@ impl Content {
     }
 }
 
-/// Tells whether there is text between an element's children, which white space would change.
+/// Returns `true` if the element directly contains text, so its content must not be indented.
 pub(crate) fn is_mixed(element: &Element) -> bool {
     element.content().iter().any(|content| matches!(content, Content::Text(_)))
 }
@@ -183,7 +183,6 @@ fn write_comment(text: &str, out: &mut String) {
     out.push_str("-->");
 }
 
-/// Makes a shared element out of an owned one, for building trees.
 impl From<Element> for Content {
     fn from(element: Element) -> Self {
         Self::Element(Arc::new(element))

@@ -1,7 +1,7 @@
-//! Text to tree, with quick-xml's borrowing reader.
+//! An XML parser built on quick-xml's borrowing reader.
 //!
-//! quick-xml finds the tags and attributes. It leaves names, limits and nesting to its caller, so they are checked
-//! here, with the place of each error.
+//! quick-xml only finds tags and attributes. This module checks names, limits and nesting, and
+//! reports the position of each error.
 
 use std::borrow::Cow;
 
@@ -14,30 +14,31 @@ use crate::attributes::Attributes;
 use crate::name::Name;
 use crate::tree::{Content, Element};
 
-/// Why a text is no document.
+/// An XML syntax error and its position.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}, column {column}: {reason}")]
 pub struct ParseError {
-    /// Line, from 1.
+    /// The line number, starting at 1.
     pub line: u32,
-    /// Column in characters, from 1.
+    /// The column in characters, starting at 1.
     pub column: u32,
-    /// What is wrong there.
     pub reason: String,
 }
 
-/// Elements may stand inside each other this deep; a CIB needs about 12, and what walks the tree
-/// recursively must not exhaust its stack.
+/// The maximum nesting depth, which protects recursive code from stack overflow. A CIB needs about
+/// 12 levels.
 pub(crate) const DEPTH_MAX: usize = 200;
 
-/// So many attributes an element may have beside the known ones; the longest that are written, the
-/// parameters in a transition graph, are some hundred. Each name is compared with those before it.
+/// The maximum number of attributes per element, not counting well-known names.
+///
+/// The limit bounds the quadratic check for duplicates. The largest real elements, in transition
+/// graphs, have a few hundred attributes.
 const ATTRIBUTES_MAX: usize = 1000;
 
-/// Reads one XML document.
+/// Parses an XML document.
 ///
 /// # Errors
-/// The first thing that is not well-formed, with its place.
+/// Returns the first syntax error and its position.
 pub fn parse(text: &str) -> Result<Element, ParseError> {
     let mut builder = Builder {
         text,
@@ -53,17 +54,17 @@ pub fn parse(text: &str) -> Result<Element, ParseError> {
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// The white space of XML.
+/// The XML white space characters.
 const SPACE: [char; 4] = [' ', '\t', '\n', '\r'];
 
-/// What is wrong at a byte of the text.
+/// A syntax error at a byte offset.
 struct Wrong {
     at: usize,
     reason: String,
 }
 
 impl Wrong {
-    /// Turns a place in a part of the text into one in the whole text.
+    /// Converts an offset within a substring that starts at `begin` to an offset in the whole text.
     fn after(self, begin: usize) -> Self {
         Self { at: begin + self.at, ..self }
     }
@@ -74,7 +75,7 @@ fn wrong<T>(at: usize, reason: impl Into<String>) -> Result<T, Wrong> {
 }
 
 fn place(text: &str, at: usize, reason: String) -> ParseError {
-    // Each place is next to an ASCII character, so it is a boundary of characters.
+    // Every error offset is next to an ASCII character, so it is on a character boundary.
     let before = text.get(..at).unwrap_or(text);
     let last = before.rsplit('\n').next().unwrap_or_default();
     let count = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
@@ -91,21 +92,22 @@ struct Builder<'a> {
     /// The line of the last start tag, and the byte at which that line ends.
     line: u32,
     line_end: usize,
-    /// The elements whose end was not read yet, the outermost first.
+    /// The unclosed elements, outermost first.
     open: Vec<Open<'a>>,
-    /// What they hold, so far: one list for all, so that each gets its own without room to spare.
+    /// The content of all unclosed elements. Sharing one list lets each element get an exactly
+    /// sized `Vec` when it closes.
     content: Vec<Content>,
     root: Option<Element>,
-    /// Attributes of the element being read; empty between elements.
+    /// The attributes of the tag being parsed. The list is empty between tags.
     attributes: Attributes,
 }
 
-/// An element whose end was not read yet.
+/// An element whose end tag has not been read yet.
 struct Open<'a> {
     name: &'a str,
-    /// It has no content yet.
+    /// The element, still without content.
     element: Element,
-    /// Where its content begins.
+    /// The index in the builder's `content` list at which this element's content starts.
     begin: usize,
 }
 
@@ -115,11 +117,12 @@ impl<'a> Builder<'a> {
         let mut reader = quick_xml::Reader::from_str(text);
         let config = reader.config_mut();
         config.trim_text_start = true;
-        // These are checked here, for messages that name the other tag and the remedy.
+        // This parser does these checks itself to give better error messages.
         config.check_end_names = false;
         config.allow_unmatched_ends = true;
         config.allow_dangling_amp = true;
-        // Where the last markup has ended, and whether the text after it has been taken.
+        // `after` is the end of the last markup. `has_text` is set once the text after it has been
+        // processed.
         let mut after =
             if text.starts_with(BYTE_ORDER_MARK) { BYTE_ORDER_MARK.len_utf8() } else { 0 };
         let mut has_text = false;
@@ -166,7 +169,7 @@ impl<'a> Builder<'a> {
         self.root.take().map_or_else(|| wrong(text.len(), "there is no element"), Ok)
     }
 
-    /// Returns where the next markup begins, or the end of the text.
+    /// Returns the offset of the next `<` at or after `from`, or the end of the text.
     fn markup_after(&self, from: usize) -> usize {
         self.text[from..].find('<').map_or(self.text.len(), |length| from + length)
     }
@@ -190,7 +193,8 @@ impl<'a> Builder<'a> {
                 unclosed(&format!("</{}", name_at(&rest[2..])), ">")
             }
             Error::Syntax(_) => {
-                // The tag has no end. A bad attribute is the cause if there is one.
+                // The tag is not closed. Prefer to report a malformed attribute, which would be the
+                // cause.
                 let tag = rest.get(1..).unwrap_or_default();
                 return match self.read_tag(tag, name_at(tag).len(), from + 1) {
                     Ok(name) => Wrong {
@@ -205,7 +209,7 @@ impl<'a> Builder<'a> {
         Wrong { at: from, reason }
     }
 
-    /// Takes the text from `from` to the next markup. White space alone between tags is dropped.
+    /// Processes the text from `from` to the next markup. Text that is only white space is dropped.
     fn characters(&mut self, from: usize) -> Result<(), Wrong> {
         let raw = &self.text[from..self.markup_after(from)];
         if raw.trim().is_empty() {
@@ -229,7 +233,7 @@ impl<'a> Builder<'a> {
         Ok(())
     }
 
-    /// Takes an end tag, which is the first markup after `after`.
+    /// Processes an end tag, which is the first markup after the offset `after`.
     fn end_tag(&mut self, name: &str, after: usize) -> Result<(), Wrong> {
         match self.open.pop() {
             Some(Open { name: opened, mut element, begin }) if opened == name => {
@@ -250,7 +254,7 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Takes a start tag whose name and attributes end at `end`.
+    /// Processes a start tag whose name and attributes end at the offset `end`.
     fn start_tag(&mut self, tag: &BytesStart<'_>, end: usize, is_empty: bool) -> Result<(), Wrong> {
         let begin = end - tag.len();
         let name = self.read_tag(&self.text[begin..end], tag.name().as_ref().len(), begin)?;
@@ -285,7 +289,8 @@ impl<'a> Builder<'a> {
             );
         }
         let is_plain = is_plain(tag);
-        // One bit for each known name that was read; quick-xml's own check compares all pairs.
+        // Detect duplicates with one bit per well-known name, because quick-xml's own check is
+        // quadratic.
         let mut seen = [0_u64; 4];
         let mut others = 0;
         let mut previous_end = name_length;
@@ -335,7 +340,8 @@ impl<'a> Builder<'a> {
         Ok(element)
     }
 
-    /// Adds a finished element to its parent. Its last tag is the first markup after `at`.
+    /// Adds a finished element to its parent, or makes it the root. `at` locates its last tag for
+    /// error messages.
     fn close(&mut self, element: Element, at: usize) -> Result<(), Wrong> {
         if !self.open.is_empty() {
             self.content.push(element.into());
@@ -350,7 +356,7 @@ impl<'a> Builder<'a> {
         Ok(())
     }
 
-    /// Returns the line of a byte; each is at or behind the one asked for before.
+    /// Returns the line number of a byte offset. Offsets must not decrease between calls.
     fn line(&mut self, at: usize) -> u32 {
         while self.line_end < at {
             self.line = self.line.saturating_add(1);
@@ -360,17 +366,17 @@ impl<'a> Builder<'a> {
     }
 }
 
-/// Returns the byte of the first line end from `from` on, or the end of the text.
+/// Returns the offset of the first newline at or after `from`, or the end of the text.
 fn line_end(text: &str, from: usize) -> usize {
     memchr(b'\n', &text.as_bytes()[from..]).map_or(text.len(), |length| from + length)
 }
 
-/// Returns where a slice of `whole` begins.
+/// Returns the byte offset of the subslice `part` in `whole`.
 fn offset(whole: &str, part: &str) -> usize {
     part.as_ptr().addr() - whole.as_ptr().addr()
 }
 
-/// Returns the name at the beginning of a text, which is empty if there is none.
+/// Returns the XML name at the start of `text`, or an empty string if there is none.
 fn name_at(text: &str) -> &str {
     let is_start = |byte: u8| byte.is_ascii_alphabetic() || matches!(byte, b'_' | b':' | 0x80..);
     let is_inside =
@@ -381,7 +387,7 @@ fn name_at(text: &str) -> &str {
     &text[..text.bytes().position(|byte| !is_inside(byte)).unwrap_or(text.len())]
 }
 
-/// Returns `true` if all values in a tag can be taken as they stand.
+/// Returns `true` if no attribute value in the tag needs unescaping or normalization.
 fn is_plain(tag: &str) -> bool {
     memchr3(b'&', b'<', b'\n', tag.as_bytes()).is_none()
         && memchr2(b'\t', b'\r', tag.as_bytes()).is_none()
@@ -428,9 +434,10 @@ fn bad_attribute(error: &AttrError, tag: &str, after: usize) -> Wrong {
     Wrong { at, reason }
 }
 
-/// Resolves the five entities of XML and character references.
+/// Resolves the five predefined XML entities and character references.
 ///
-/// quick-xml's function refuses `&#0;`, which a stored document may have: the writer escapes each control character.
+/// quick-xml's version rejects `&#0;`. A stored CIB may contain it, because the serializer escapes
+/// every control character.
 fn unescape(raw: &str) -> Result<Cow<'_, str>, String> {
     if !raw.contains('&') {
         return Ok(Cow::Borrowed(raw));

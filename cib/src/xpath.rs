@@ -1,36 +1,34 @@
-//! The part of XPath 1.0 by which people point into a document: paths with names, `*`, `//`,
-//! axes, predicates with attributes, positions and the common functions, and `|`.
+//! A subset of XPath 1.0: paths with names, `*`, `//`, axes, predicates, common functions and `|`.
 
 use std::collections::BTreeSet;
 
 use crate::tree::{Content, Element};
 use crate::xpath_parse::{self as parse, Axis, Comparison, Expr, Function, LocationPath, Step};
 
-/// Why an XPath has no answer.
+/// An error from parsing or evaluating an XPath expression.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum XPathError {
-    /// The text is no XPath, or none that is understood here.
+    /// The expression is invalid or uses unsupported syntax.
     #[error("this XPath is not understood at character {at}: {reason}")]
     Syntax {
-        /// Where, from 1.
+        /// The position of the error, starting at 1.
         at: usize,
-        /// What is wrong there.
         reason: String,
     },
-    /// The XPath is a number or a text, not a place in the document.
+    /// The expression evaluates to a scalar value, not to elements.
     #[error("this XPath names no elements; write a path like //primitive[@id='web']")]
     NoElements,
-    /// The XPath takes longer than any sensible question.
+    /// The evaluation exceeded its work limit.
     #[error("this XPath takes too long to answer; use fewer `//` inside of brackets")]
     TooCostly,
 }
 
-/// One element that an XPath finds.
+/// An element selected by an XPath expression.
 #[derive(Clone, Debug)]
 pub struct Match<'a> {
-    /// The element; for an attribute the one that has it.
+    /// The selected element. If an attribute was selected, this is the attribute's element.
     pub element: &'a Element,
-    /// Indices into the content of each element on the way from the root; empty for the root.
+    /// The child indices that lead from the root to the element. The list is empty for the root.
     pub place: Vec<usize>,
     chain: Vec<&'a Element>,
 }
@@ -42,21 +40,22 @@ impl Match<'_> {
     }
 }
 
-/// An XPath, read once.
+/// A parsed XPath expression.
 #[derive(Clone, Debug)]
 pub struct Query(Expr);
 
-/// Elements one question may look at: a hundred times all of a document of 10 MB.
+/// The maximum number of node visits per query, enough for about 100 passes over a 10 MB document.
 const VISITS_MAX: u64 = 8_000_000;
 
-/// Limits the rest of the work on one query: evaluated expressions, compared texts and copied nodes.
+/// The limit on a query's work other than node visits: evaluating expressions, comparing strings
+/// and copying nodes.
 const OPERATIONS_MAX: usize = 100_000_000;
 
 impl Query {
-    /// Reads an XPath.
+    /// Parses an XPath expression.
     ///
     /// # Errors
-    /// The first place that is not understood.
+    /// Returns an error if the syntax is invalid or the expression does not select elements.
     pub fn parse(text: &str) -> Result<Self, XPathError> {
         match parse::parse(text)? {
             expr @ (Expr::Path(_) | Expr::Union(..)) => Ok(Self(expr)),
@@ -64,10 +63,10 @@ impl Query {
         }
     }
 
-    /// Finds the elements, in document order, each once.
+    /// Returns the matching elements in document order, without duplicates.
     ///
     /// # Errors
-    /// When the question costs too much.
+    /// Returns an error if the query exceeds its work limit.
     pub fn select<'a>(&self, root: &'a Element) -> Result<Vec<Match<'a>>, XPathError> {
         let mut eval = Eval { root, visits: 0, operations: 0 };
         let document = Node { chain: Vec::new(), place: Vec::new(), attribute: None };
@@ -97,15 +96,15 @@ impl Query {
     }
 }
 
-/// Finds the elements that an XPath names.
+/// Parses an XPath expression and returns the matching elements.
 ///
 /// # Errors
-/// When the XPath is not understood, or costs too much.
+/// Returns an error if the expression is invalid or exceeds its work limit.
 pub fn select<'a>(root: &'a Element, xpath: &str) -> Result<Vec<Match<'a>>, XPathError> {
     Query::parse(xpath)?.select(root)
 }
 
-/// Follows a place that [`select`] found, for changing.
+/// Returns a mutable reference to the element at an index path from [`select`].
 pub fn at_mut<'a>(root: &'a mut Element, place: &[usize]) -> Option<&'a mut Element> {
     place.iter().try_fold(root, |element, at| match element.content_mut().get_mut(*at)? {
         Content::Element(child) => Some(std::sync::Arc::make_mut(child)),
@@ -115,9 +114,9 @@ pub fn at_mut<'a>(root: &'a mut Element, place: &[usize]) -> Option<&'a mut Elem
 
 #[derive(Clone, Debug)]
 struct Node<'a> {
-    /// From the root to here; empty for the document itself.
+    /// The elements from the root to this node. The list is empty for the document node.
     chain: Vec<&'a Element>,
-    /// For each of the chain its index in the parent's content, 0 for the root.
+    /// The index of each element of `chain` in its parent's content. The root has index 0.
     place: Vec<usize>,
     attribute: Option<(&'a str, &'a str)>,
 }
@@ -165,7 +164,8 @@ impl<'a> Node<'a> {
     }
 }
 
-/// Collects nodes. It drops duplicates as it grows, so its size depends on the document and not on the query.
+/// A set of nodes that is deduplicated as it grows, so that its size is bounded by the document and
+/// not by the query.
 #[derive(Default)]
 struct NodeSet<'a> {
     nodes: Vec<Node<'a>>,
@@ -174,7 +174,7 @@ struct NodeSet<'a> {
 }
 
 impl<'a> NodeSet<'a> {
-    /// Sorting is not worth its time for fewer new nodes than this.
+    /// The minimum number of new nodes that justifies deduplication.
     const SLACK: usize = 1 << 14;
 
     fn add(&mut self, nodes: Vec<Node<'a>>) {
@@ -191,7 +191,7 @@ impl<'a> NodeSet<'a> {
         self.distinct = self.nodes.len();
     }
 
-    /// Returns the nodes in document order, each once.
+    /// Returns the nodes in document order, without duplicates.
     fn into_nodes(mut self) -> Vec<Node<'a>> {
         self.drop_duplicates();
         self.nodes
@@ -206,7 +206,7 @@ enum Value<'a> {
 }
 
 impl Value<'_> {
-    /// Estimates the operations that reading the value as text takes.
+    /// Estimates the cost of converting the value to a string.
     fn text_cost(&self) -> usize {
         match self {
             Self::Nodes(nodes) => nodes.iter().map(Node::text_cost).sum::<usize>().max(1),
@@ -234,13 +234,13 @@ impl<'a> Eval<'a> {
         if self.visits > VISITS_MAX { Err(XPathError::TooCostly) } else { Ok(()) }
     }
 
-    /// Accounts for work other than walking the tree.
+    /// Charges work other than tree traversal against the query's limit.
     fn spend(&mut self, operations: usize) -> Result<(), XPathError> {
         self.operations = self.operations.saturating_add(operations);
         if self.operations > OPERATIONS_MAX { Err(XPathError::TooCostly) } else { Ok(()) }
     }
 
-    /// Tells whether one of the operands has this truth value, and evaluates none after that one.
+    /// Returns `true` if any operand evaluates to `wanted`. Stops at the first such operand.
     fn any_is(
         &mut self,
         wanted: bool,
@@ -366,7 +366,7 @@ impl<'a> Eval<'a> {
         Ok(nodes)
     }
 
-    /// Appends what lies on the axis and has the name; reverse axes begin with the nearest.
+    /// Appends the nodes on `axis` that match `name`. Reverse axes start with the nearest node.
     fn axis(
         &mut self,
         axis: Axis,
@@ -485,7 +485,8 @@ fn number(value: &Value<'_>) -> f64 {
     }
 }
 
-/// Compares as XPath 1.0 §3.4 says: of several nodes one that fits is enough.
+/// Compares two values according to XPath 1.0, section 3.4. A node set matches if any of its nodes
+/// does.
 fn compare(operator: Comparison, a: &Value<'_>, b: &Value<'_>) -> bool {
     match (a, b) {
         (_, Value::Truth(_)) | (Value::Truth(_), _) => {
@@ -535,7 +536,8 @@ mod tests {
         .unwrap()
     }
 
-    /// Asserts the ids of what is found, a name where there is no id (as cibadmin 2.1.5 finds it).
+    /// Asserts the IDs of the selected elements, using the name for an element without an ID. The
+    /// expected values come from `cibadmin` 2.1.5.
     fn check(xpath: &str, expected: &str) {
         let document = document();
         let found: Vec<_> = select(&document, xpath)

@@ -1,8 +1,9 @@
-//! XPath text to an expression: names and punctuation first, then precedence by descent.
+//! A recursive descent parser for XPath expressions.
 
 use super::xpath::XPathError;
 
-/// An expression. A chain of operators is a list, so that only brackets make the tree deeper.
+/// An XPath expression. Operator chains are stored as lists, so only brackets increase the depth of
+/// the tree.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Expr {
     Or(Vec<Expr>),
@@ -48,7 +49,7 @@ pub(super) struct LocationPath {
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Step {
     pub(super) axis: Axis,
-    /// None for `*` and `node()`.
+    /// The name to match, or `None` for `*` and `node()`.
     pub(super) name: Option<String>,
     pub(super) predicates: Vec<Expr>,
 }
@@ -56,7 +57,7 @@ pub(super) struct Step {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Axis {
     Child,
-    /// `descendant-or-self::node()`, what `//` stands for.
+    /// `descendant-or-self::node()`, abbreviated as `//`.
     DescendantOrSelf,
     Descendant,
     SelfNode,
@@ -67,9 +68,9 @@ pub(super) enum Axis {
     Attribute,
 }
 
-/// Brackets and parentheses inside each other; people use three.
+/// The maximum nesting depth of brackets and parentheses. Real queries use about three levels.
 const DEPTH_MAX: usize = 32;
-/// Nobody types longer ones, and what is this long is no question.
+/// The maximum length of an expression in bytes.
 const LENGTH_MAX: usize = 64 * 1024;
 
 pub(super) fn parse(text: &str) -> Result<Expr, XPathError> {
@@ -116,7 +117,7 @@ impl<'a> Parser<'a> {
         found
     }
 
-    /// Takes an operator that is a word, so not the begin of a longer name.
+    /// Consumes a keyword operator, unless it is the start of a longer name.
     fn take_word(&mut self, word: &str) -> bool {
         self.space();
         let found = self.rest().strip_prefix(word).is_some_and(|rest| !rest.starts_with(is_name));
@@ -130,7 +131,7 @@ impl<'a> Parser<'a> {
         if self.take(token) { Ok(()) } else { Err(self.error(format!("`{token}` is missing"))) }
     }
 
-    /// Parses operands between equal operators. A single operand is returned as it is.
+    /// Parses a list of operands separated by one operator. A single operand is returned unwrapped.
     fn chain(
         &mut self,
         operand: fn(&mut Self) -> Result<Expr, XPathError>,

@@ -1,4 +1,4 @@
-//! Agents of this machine: finding them, and asking them for their metadata.
+//! Finds the agents installed on this host, reads their metadata and validates their parameters.
 
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -19,10 +19,10 @@ use crate::unit_files;
 const OCF: &str = "/usr/lib/ocf";
 const FENCE: [&str; 2] = ["/usr/sbin", "/sbin"];
 const LSB: &str = "/etc/init.d";
-/// Where metadata is kept between calls; a copy is good while the agent's file stays as it is.
+/// The metadata cache directory. An entry is valid until the agent's file changes.
 const CACHE: &str = "/var/cache/systole/metadata";
 
-/// Returns the directory in which OCF agents are.
+/// Returns the OCF root directory.
 pub fn ocf_root() -> PathBuf {
     std::env::var_os("OCF_ROOT").map_or_else(|| OCF.into(), PathBuf::from)
 }
@@ -45,7 +45,7 @@ fn is_executable(path: &Path) -> bool {
     std::fs::metadata(path).is_ok_and(|m| m.is_file() && m.permissions().mode() & 0o111 != 0)
 }
 
-/// Lists the standards agents of which are installed.
+/// Lists the resource standards available on this host.
 pub fn standards() -> Vec<String> {
     let mut standards = Vec::new();
     for (standard, there) in [
@@ -61,7 +61,7 @@ pub fn standards() -> Vec<String> {
     standards
 }
 
-/// Lists the providers of OCF agents; our own agents stand in for those two that have them.
+/// Lists the OCF providers, including those of the built-in agents.
 pub fn providers() -> Vec<String> {
     let mut providers = names(&ocf_root().join("resource.d"), Path::is_dir);
     for (provider, _) in agents::list() {
@@ -73,7 +73,7 @@ pub fn providers() -> Vec<String> {
     providers
 }
 
-/// Lists the agents of a standard or of a provider of OCF agents.
+/// Lists the agents of a standard such as `lsb`, or of a provider such as `ocf:heartbeat`.
 pub fn agents(place: &str) -> Vec<String> {
     match place.split_once(':') {
         Some(("ocf", provider)) => {
@@ -104,7 +104,7 @@ pub fn agents(place: &str) -> Vec<String> {
     }
 }
 
-/// Finds the program of an agent.
+/// Returns the path of an agent's executable, if it is installed.
 pub fn program(name: &AgentName) -> Option<PathBuf> {
     let safe = |part: &str| !part.contains('/') && !part.starts_with('.');
     if !safe(&name.kind) || !name.provider.as_deref().is_none_or(safe) {
@@ -124,7 +124,7 @@ pub fn program(name: &AgentName) -> Option<PathBuf> {
     }
 }
 
-/// Returns the metadata of an agent of this machine.
+/// Returns the metadata XML of an agent on this host.
 pub fn metadata(name: &AgentName) -> Result<String, String> {
     match name.standard.as_str() {
         "systemd" | "service" => return service_metadata(name),
@@ -146,21 +146,22 @@ pub fn metadata(name: &AgentName) -> Result<String, String> {
     if let Some(stamp) = &stamp
         && let Ok(text) = std::fs::read_to_string(&cached)
         && let Some(rest) = text.strip_prefix(stamp.as_str())
-        // a copy that was cut short by a full disk is none
+        // Ignore a cache entry that a full disk has truncated.
         && rest.trim_end().ends_with("</resource-agent>")
     {
         return Ok(rest.to_owned());
     }
     let text = ask(&program, &[], name)?;
     if let Some(stamp) = stamp {
-        // the cache only saves time; without the right to write it we are slower
+        // The cache is only an optimization, so write errors are ignored.
         let _slower = std::fs::create_dir_all(CACHE)
             .and_then(|()| std::fs::write(&cached, format!("{stamp}{text}")));
     }
     Ok(text)
 }
 
-/// The first line of a cached copy: which file it was taken from, and when that was changed.
+/// Returns the header line of a cache entry, which holds the inode, size and modification time of
+/// the agent's file.
 fn stamp(program: &Path) -> Option<String> {
     use std::os::unix::fs::MetadataExt as _;
     let m = std::fs::metadata(program).ok()?;
@@ -171,7 +172,7 @@ fn ask(program: &Path, arguments: &[String], name: &AgentName) -> Result<String,
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::null());
     if name.is_stonith() {
-        // Some agents read only their command line, others only their input.
+        // Some fence agents read only their command line, and others only stdin.
         command.args(["-o", "metadata"]);
         let input = std::io::pipe().and_then(|(reader, mut writer)| {
             std::io::Write::write_all(&mut writer, b"action=metadata\n").map(|()| reader)
@@ -192,23 +193,23 @@ fn ask(program: &Path, arguments: &[String], name: &AgentName) -> Result<String,
     }
 }
 
-/// Finds a fence agent that this program provides.
+/// Returns the built-in fence agent with this name, if any.
 fn built_in(name: &AgentName) -> Option<exec::fence_agent::Agent> {
     name.is_stonith().then(|| exec::fence_agent::find_built_in(&name.kind)).flatten()
 }
 
-/// Tells whether we have such an agent ourselves.
+/// Returns `true` if this is a built-in OCF agent.
 fn is_own(name: &AgentName) -> bool {
     let provider = name.provider.as_deref().unwrap_or_default();
     name.standard == "ocf" && agents::metadata(provider, &name.kind).is_some()
 }
 
-/// Returns `true` if Systole has this agent itself, without a file.
+/// Returns `true` if this is a built-in resource agent or fence agent.
 pub fn is_built_in(name: &AgentName) -> bool {
     is_own(name) || built_in(name).is_some()
 }
 
-/// Tells whether this machine has such an agent.
+/// Returns `true` if the agent is available on this host.
 pub fn is_installed(name: &AgentName) -> bool {
     match name.standard.as_str() {
         "systemd" | "service" => service_metadata(name).is_ok(),
@@ -217,7 +218,7 @@ pub fn is_installed(name: &AgentName) -> bool {
     }
 }
 
-/// Our own agents answer for those that are not installed.
+/// Returns the metadata of a built-in OCF agent, or an error if there is no such agent.
 fn own_metadata(name: &AgentName) -> Result<String, String> {
     if !is_own(name) {
         return Err("No such agent is installed on this node".to_owned());
@@ -247,7 +248,7 @@ fn plain_metadata(kind: &str, description: &str) -> String {
 
 fn service_metadata(name: &AgentName) -> Result<String, String> {
     let kind = &name.kind;
-    // the executor prefers the init script as well
+    // Prefer the init script, as the executor does.
     let script = AgentName { standard: "lsb".to_owned(), ..name.clone() };
     if name.standard == "service" && program(&script).is_some() {
         return Ok(plain_metadata(kind, "LSB init script"));
@@ -256,8 +257,8 @@ fn service_metadata(name: &AgentName) -> Result<String, String> {
     Ok(plain_metadata(kind, "systemd unit"))
 }
 
-/// Makes the call of an agent's action with the environment the cluster gives it; none when there
-/// is no such agent that runs by itself.
+/// Builds the command for an agent action, with the environment that the cluster would set. Returns
+/// `None` unless the agent is an available OCF or LSB agent.
 pub fn action(
     name: &AgentName,
     resource: &str,
@@ -289,7 +290,7 @@ pub fn action(
     Some(command)
 }
 
-/// Asks an agent to check its parameters; none when it has no way to.
+/// Runs an agent's `validate-all` action. Returns `None` if the agent cannot validate parameters.
 pub fn validate(name: &AgentName, parameters: &[(String, String)]) -> Option<Validation> {
     if name.is_stonith() {
         return validate_device(name, parameters);
@@ -299,11 +300,11 @@ pub fn validate(name: &AgentName, parameters: &[(String, String)]) -> Option<Val
     }
     let mut command = action(name, "test", "validate-all", parameters)?;
     command.env("OCF_CHECK_LEVEL", "10");
-    // what an agent only logs is no answer
+    // Disable the agent's logging, which is not part of the validation result.
     command.env("HA_logfacility", "none").env("HA_debug", "0");
     command.stdout(Stdio::null()).stderr(Stdio::piped()).process_group(0);
     let Some(done) = within(PATIENCE, command.spawn().ok()?) else { return Some(silent()) };
-    // an agent that does not know the action has no objection
+    // Exit code 3 means that the action is unimplemented, which counts as valid.
     let valid = matches!(done.status.code(), Some(0 | 3));
     let is_installed = done.status.code().map(OcfCode::from_code) != Some(OcfCode::NotInstalled);
     let private =
@@ -311,13 +312,13 @@ pub fn validate(name: &AgentName, parameters: &[(String, String)]) -> Option<Val
     Some(Validation { valid, is_installed, output: remarks(&done.stderr, parameters, &private) })
 }
 
-/// The node that a device is to fence as far as its agent knows while it checks options.
+/// The placeholder target node that is passed to a fence agent for validation.
 const VALIDATED_TARGET: &str = "node1";
 
-/// What fence agents call the action that they are to do.
+/// The names of the options that select a fence agent's action.
 const ACTION_OPTIONS: [&str; 2] = ["action", "option"];
 
-/// Has a fence agent check the options of a device, which it reads from its input.
+/// Runs a fence agent's `validate-all` action, passing the options on stdin.
 fn validate_device(name: &AgentName, parameters: &[(String, String)]) -> Option<Validation> {
     use std::io::Write as _;
     let metadata = metadata(name).ok()?;
@@ -326,24 +327,24 @@ fn validate_device(name: &AgentName, parameters: &[(String, String)]) -> Option<
     command.envs([exec::fence_agent::QUIET_PYTHON]);
     let options = validation_options(&metadata, parameters)?;
     let mut agent = command.spawn().ok()?;
-    // an agent that has heard enough closes its input
+    // The agent may close stdin before it has read everything.
     let _unread = agent.stdin.take()?.write_all(options.as_bytes());
     let Some(done) = within(PATIENCE, agent) else { return Some(silent()) };
     let output = remarks(&done.stderr, parameters, &private_parameters(name));
     Some(Validation { valid: done.status.success(), is_installed: true, output })
 }
 
-/// So long an agent may check its options.
+/// The timeout for an agent's `validate-all` action.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Waits for an agent; none when it took too long, and was ended with all that it started.
+/// Waits for an agent's output. On timeout, kills its process group and returns `None`.
 fn within(patience: Duration, agent: Child) -> Option<Output> {
     let group = Pid::from_raw(i32::try_from(agent.id()).ok()?);
     let (ended, is_over) = mpsc::channel::<()>();
     let watch = std::thread::spawn(move || {
         let late = is_over.recv_timeout(patience) == Err(mpsc::RecvTimeoutError::Timeout);
         if late {
-            // it may have ended in this moment
+            // The process group may have just exited.
             let _gone = killpg(group, Signal::SIGKILL);
         }
         late
@@ -356,13 +357,13 @@ fn within(patience: Duration, agent: Child) -> Option<Output> {
     }
 }
 
-/// The answer of an agent that gave none.
+/// Returns the validation result for an agent that timed out.
 fn silent() -> Validation {
     let output = vec![format!("the agent gave no answer within {} seconds", PATIENCE.as_secs())];
     Validation { valid: false, is_installed: true, output }
 }
 
-/// Returns what an agent says about its options, without the passwords among them.
+/// Splits an agent's output into lines and masks the secret parameter values.
 fn remarks(
     text: &[u8],
     parameters: &[(String, String)],
@@ -375,14 +376,15 @@ fn remarks(
     lines_of(text).iter().map(|line| scrubber.scrub(line)).collect()
 }
 
-/// Returns the parameters that an agent of this machine marks as secret; none if it gives no metadata.
+/// Returns the parameters that a local agent marks as secret. The set is empty if the agent has no
+/// metadata.
 pub fn private_parameters(name: &AgentName) -> PrivateParameters {
     let metadata = metadata(name).ok().and_then(|text| cib::parse(text.trim_start()).ok());
     metadata.as_ref().map(cib::secrets::declared).unwrap_or_default()
 }
 
-/// Returns a masking that uses the agents of this machine, and the status section of `document` for agents that
-/// are installed only on other nodes.
+/// Returns a masker that uses the metadata of local agents. For agents installed only on other
+/// nodes, it uses the CIB's status section.
 pub fn masking(document: &cib::Element) -> Masking<'_> {
     Masking::new(|agent| {
         let name = AgentName {
@@ -396,10 +398,11 @@ pub fn masking(document: &cib::Element) -> Masking<'_> {
     })
 }
 
-/// Writes what a fence agent reads before it checks options; none when it has no such action.
+/// Builds the stdin input for a fence agent's `validate-all` action. Returns `None` if the agent
+/// lacks that action or an option contains a newline.
 ///
-/// No other action may reach the agent: it would fence instead of checking. So the device's own is left out, a value
-/// cannot begin another line, and the last word is ours.
+/// Any other action could fence a node. The device's own action option is therefore omitted, and
+/// `action=validate-all` comes last.
 fn validation_options(metadata: &str, parameters: &[(String, String)]) -> Option<String> {
     let names = |name: &&str| metadata.contains(&format!("name=\"{name}\""));
     Some("validate-all").filter(names)?;
@@ -409,7 +412,7 @@ fn validation_options(metadata: &str, parameters: &[(String, String)]) -> Option
         if key.contains('\n') || value.contains('\n') {
             return None;
         }
-        // options of `pcmk_…` are for the fencer, which is not asked
+        // The `pcmk_*` options are for the fencer, not for the agent.
         if !ACTION_OPTIONS.contains(&key.as_str()) && !key.starts_with("pcmk_") {
             options.push_str(&format!("{key}={value}\n"));
         }
@@ -444,7 +447,7 @@ mod tests {
             command.args(["-c", line]).stderr(Stdio::piped()).process_group(0).spawn().unwrap()
         };
         let patience = std::time::Duration::from_millis(100);
-        // the shell ends at once, and its child keeps the pipe open
+        // The shell exits immediately, but its child keeps the pipe open.
         assert!(super::within(patience, spawn("sleep 600 &")).is_none());
         let answer = super::within(super::PATIENCE, spawn("echo no >&2")).unwrap();
         assert_eq!(answer.stderr, b"no\n");

@@ -1,7 +1,7 @@
-//! Metadata of agents: those of this machine, or recorded ones where a stand-in is named.
+//! Reads agent metadata from the installed agents or from substitute programs.
 //!
-//! `PCS.SETTINGS.crm_resource_exec` and its likes name programs to ask in place of the agents
-//! themselves; tests use them, so that results do not depend on what is installed.
+//! Environment variables such as `PCS.SETTINGS.crm_resource_exec` name programs to query instead of
+//! the agents. Tests use them so that results do not depend on what is installed.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use pcs::metadata::{
     AgentMetadata, AgentSource, NoMetadata, OptionClass, Parameter, Validation, class_options,
 };
 
-/// Where metadata comes from.
+/// The source of agent metadata, with the paths of any substitute programs.
 #[derive(Clone, Debug, Default)]
 pub struct Agents {
     crm_resource: Option<PathBuf>,
@@ -23,7 +23,7 @@ pub struct Agents {
     batch: Option<Arc<Mutex<Batch>>>,
 }
 
-/// The metadata that a batch of commands has read.
+/// The metadata cache for a batch of commands.
 #[derive(Debug, Default)]
 struct Batch {
     metadata: BTreeMap<String, Result<AgentMetadata, NoMetadata>>,
@@ -34,7 +34,8 @@ fn setting(name: &str) -> Option<PathBuf> {
     std::env::var_os(format!("PCS.SETTINGS.{name}_exec")).map(PathBuf::from)
 }
 
-/// Runs a program to its end; its output when it succeeded, else what it said on stderr.
+/// Runs a program. Returns its standard output on success, and its standard error as the error
+/// otherwise.
 fn output(program: &Path, arguments: &[&str]) -> Result<String, String> {
     let done = Command::new(program)
         .args(arguments)
@@ -60,7 +61,7 @@ fn option_list(text: Result<String, String>) -> Vec<Parameter> {
     root.descendants().find(|e| e.name() == "resource-agent").map(class_options).unwrap_or_default()
 }
 
-/// Returns the words by which Pacemaker's tools are told to have an agent check parameters.
+/// Returns the arguments with which Pacemaker's tools validate an agent's parameters.
 fn validation_words(name: &AgentName, parameters: &[(String, String)]) -> Vec<String> {
     let mut words = vec!["--validate", "--output-as", "xml"];
     if !name.is_stonith() {
@@ -77,7 +78,8 @@ fn validation_words(name: &AgentName, parameters: &[(String, String)]) -> Vec<St
     words
 }
 
-/// Has a stand-in check parameters; nothing for agents that can't, or when the answer can't be read.
+/// Validates parameters with a substitute program. Returns `None` if the agent class has no
+/// validation or the output cannot be parsed.
 fn asked_validation(
     program: &Path,
     name: &AgentName,
@@ -96,7 +98,7 @@ fn asked_validation(
 }
 
 impl Agents {
-    /// Looks at the environment for stand-ins.
+    /// Reads the paths of substitute programs from the environment.
     pub fn from_environment() -> Self {
         Self {
             crm_resource: setting("crm_resource"),
@@ -107,7 +109,8 @@ impl Agents {
         }
     }
 
-    /// Returns a source for many commands: it reads the metadata of each agent once, and has no agent check parameters.
+    /// Returns a source for a batch of commands. It caches each agent's metadata and skips
+    /// parameter validation by agents.
     pub fn for_batch(&self) -> Self {
         Self { batch: Some(Arc::default()), ..self.clone() }
     }
@@ -116,7 +119,7 @@ impl Agents {
         self.batch.as_ref()?.lock().ok()
     }
 
-    /// Counts how often a batch has asked for an agent without metadata.
+    /// Returns the number of failed metadata lookups in the batch.
     pub fn failed_lookups(&self) -> usize {
         self.batch().map_or(0, |batch| batch.failed_lookups)
     }

@@ -1,5 +1,5 @@
-//! An agent's action, run here and outside the cluster, as `crm_resource --force-start` and
-//! `pcs resource debug-start` do.
+//! Runs an agent action locally, bypassing the cluster, for `crm_resource --force-start` and
+//! `pcs resource debug-start`.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -15,10 +15,10 @@ use status::effective;
 use crate::agent_files;
 use crate::{hosts, peers};
 
-/// Bytes that are kept of what an agent says: a trace is long.
+/// The maximum number of output bytes to keep. It is large because traces are long.
 const OUTPUT_MAX: usize = 4 << 20;
 
-/// What can be run by hand: the words of `crm_resource`, and the actions of the agent.
+/// The supported manual actions, as (`crm_resource` option, agent action).
 pub const ACTIONS: [(&str, &str); 5] = [
     ("force-start", "start"),
     ("force-stop", "stop"),
@@ -27,8 +27,10 @@ pub const ACTIONS: [(&str, &str); 5] = [
     ("force-check", "monitor"),
 ];
 
-/// Returns the nodes that a resource is active on and that make an action by hand unsafe. `here` is the name of this
-/// node in the running cluster; none where a file is asked, which does not tell what runs.
+/// Returns the nodes on which the resource is active and therefore makes a manual action unsafe.
+///
+/// `here` is the local node's name. It is `None` if the CIB comes from a file, which does not show
+/// the current state.
 pub fn active_elsewhere(
     document: &Element,
     resource: &str,
@@ -40,60 +42,58 @@ pub fn active_elsewhere(
         || pcs::resource::find(document, resource).is_some_and(pcs::resource::is_clone);
     match action {
         "start" | "promote" | "demote" if is_cloned => active().collect(),
-        // to start it once more where it runs does no harm
+        // Starting a resource again on the node where it is running is harmless.
         "start" => active().filter(|node| here.is_some_and(|here| here != node)).collect(),
         _ => Vec::new(),
     }
 }
 
-/// How an action is run.
+/// The options for running an action manually.
 #[derive(Clone, Copy, Debug)]
 pub struct How<'a> {
-    /// How long it may take; then it is ended, with all that it started.
+    /// The time after which the agent and its child processes are killed.
     pub timeout: Duration,
-    /// An agent that is a shell script shows each step.
+    /// `true` to enable shell tracing in the agent (`OCF_TRACE_RA`).
     pub trace: bool,
-    /// How closely the agent looks (`OCF_CHECK_LEVEL`).
+    /// The depth of the check (`OCF_CHECK_LEVEL`).
     pub level: Option<&'a str>,
-    /// Parameters that count instead of the primitive's.
+    /// The parameters that override those of the primitive.
     pub instead: &'a [(String, String)],
 }
 
 impl How<'_> {
-    /// Returns the plain way, with a time limit.
+    /// Returns the default options with the given timeout.
     pub fn within(timeout: Duration) -> Self {
         Self { timeout, trace: false, level: None, instead: &[] }
     }
 }
 
-/// An action that has ended.
+/// The result of a manually run action.
 #[derive(Debug)]
 pub struct Done {
-    /// The primitive it was run for; empty when it was for none.
+    /// The ID of the primitive, or an empty string if the action was not run for a configured
+    /// resource.
     pub resource: String,
-    /// Its agent.
     pub agent: AgentName,
-    /// The agent's exit status; 1 if it was ended.
+    /// The agent's exit status, or 1 if the agent was killed.
     pub code: i32,
-    /// Why the agent was ended before it was done, if it was.
+    /// The reason why the action was aborted, if it was.
     pub broken_off: Option<BrokenOff>,
-    /// What the agent printed.
     pub printed: String,
-    /// What it complained of.
     pub complaints: String,
 }
 
-/// Why an agent was ended.
+/// The reason why an action was aborted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BrokenOff {
-    /// Its time was over.
+    /// The timeout expired.
     TimedOut,
-    /// Who began it has interrupted it.
+    /// The user pressed Ctrl-C.
     Interrupted,
 }
 
 impl BrokenOff {
-    /// Returns the number and the name that Pacemaker has for it, and the reason.
+    /// Returns Pacemaker's execution status number and name, and a description.
     pub fn status(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::TimedOut => {
@@ -104,25 +104,25 @@ impl BrokenOff {
     }
 }
 
-/// Why nothing was run.
+/// An error that prevented an action from running.
 #[derive(Debug, thiserror::Error)]
 pub enum NotDone {
-    /// The agent's file is not there.
+    /// The agent is not installed.
     #[error("{0} is not installed on this node")]
     NotInstalled(AgentName),
-    /// Agents of its kind have no actions to run.
+    /// The agent's standard does not support manual execution.
     #[error("Manual execution of the {} standard is unsupported", .0.standard)]
     Unsupported(AgentName),
-    /// A value that is kept out of the document is not here.
+    /// A secret parameter that is stored outside the CIB could not be read.
     #[error(transparent)]
     NoSecret(#[from] SecretError),
-    /// The system refused.
+    /// The agent's process could not be started.
     #[error("the agent can't be run: {0}")]
     System(String),
 }
 
 impl Done {
-    /// Returns the line that says what became of it.
+    /// Returns a one-line summary of the result.
     pub fn line(&self, word: &str) -> String {
         let whose = whose(&self.resource, &self.agent);
         if let Some(why) = self.broken_off {
@@ -134,33 +134,33 @@ impl Done {
         format!("Operation {word}{whose} returned {} ({text}{reason})", self.code)
     }
 
-    /// Returns why it came to this, in the agent's words.
+    /// Returns the last exit reason that the agent printed.
     pub fn reason(&self) -> Option<&str> {
         let lines = self.complaints.lines();
         lines.filter_map(|line| line.trim().strip_prefix("ocf-exit-reason:")).next_back()
     }
 
-    /// Returns what the agent printed, then what it complained of.
+    /// Returns the agent's stdout followed by its stderr.
     pub fn output(&self) -> String {
         format!("{}{}", self.printed, self.complaints)
     }
 }
 
-/// Says of what an action is.
+/// Formats the resource and agent for a message, such as ` for web (ocf:heartbeat:apache)`.
 pub fn whose(resource: &str, agent: &AgentName) -> String {
     let whom = if resource.is_empty() { String::new() } else { format!(" for {resource}") };
     format!("{whom} ({agent})")
 }
 
-/// Returns the words of an action, if it can be run by hand.
+/// Returns the agent action for a `crm_resource` option such as `force-start`.
 pub fn action(word: &str) -> Option<&'static str> {
     ACTIONS.iter().find(|(known, _)| *known == word).map(|(_, action)| *action)
 }
 
-/// Runs an agent's action for a primitive.
+/// Runs an agent action for a primitive.
 ///
 /// # Errors
-/// The agent is not here, or can't be run.
+/// Returns an error if the agent is missing or cannot be run.
 pub fn run(primitive: &Element, action: &str, how: How<'_>) -> Result<Done, NotDone> {
     let agent = AgentName::of(primitive);
     let resource = primitive.id().unwrap_or_default().to_owned();
@@ -172,7 +172,7 @@ pub fn run(primitive: &Element, action: &str, how: How<'_>) -> Result<Done, NotD
     if !matches!(agent.standard.as_str(), "ocf" | "lsb") {
         return Err(NotDone::Unsupported(agent));
     }
-    // an agent that is asked for nobody has to be called something
+    // The agent needs an instance name even if there is no resource.
     let instance = if resource.is_empty() { &agent.kind } else { &resource };
     let Some(mut command) = agent_files::action(&agent, instance, action, &parameters) else {
         return Err(NotDone::NotInstalled(agent));
@@ -201,8 +201,8 @@ pub fn run(primitive: &Element, action: &str, how: How<'_>) -> Result<Done, NotD
     })
 }
 
-/// Waits for an agent until it ends, its time is over, or somebody presses Ctrl-C. A daemon that it leaves behind is
-/// not waited for.
+/// Runs an agent until it exits, times out or is interrupted by Ctrl-C. Does not wait for daemons
+/// that the agent starts.
 fn finish(command: &Command, timeout: Duration) -> Result<Finished, NotDone> {
     let text = |word: &OsStr| word.to_string_lossy().into_owned();
     let mut environment: BTreeMap<String, String> =
@@ -231,7 +231,7 @@ fn finish(command: &Command, timeout: Duration) -> Result<Finished, NotDone> {
     peers::block_on(work).map_err(NotDone::System)
 }
 
-/// Tells the agent about the resource, as the cluster would.
+/// Passes the resource's meta attributes to the agent, as the cluster would.
 fn describe(command: &mut Command, primitive: &Element, timeout: Duration) {
     let mut meta = |name: &str, value: &str| {
         command.env(format!("OCF_RESKEY_CRM_meta_{}", name.replace('-', "_")), value);

@@ -1,5 +1,4 @@
-//! Where a tool finds the document: a file (`CIB_file`), a shadow copy (`CIB_shadow`), or the
-//! live cluster.
+//! Access to the CIB in a file (`CIB_file`), a shadow copy (`CIB_shadow`) or the live cluster.
 
 use std::env;
 use std::fs;
@@ -12,64 +11,55 @@ use model::ExitCode;
 
 use crate::replace::rewrite;
 
-/// Why a source could not be read or changed.
+/// An error from reading or changing the CIB.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
-    /// There is no cluster here to talk to.
+    /// The cluster is not running on this node.
     #[error(
         "the cluster is not running on this node; {}, or name a file with CIB_file",
         crate::hosts::how_to_start()
     )]
     NotConnected,
-    /// A file can't be read or written.
+    /// A file cannot be read or written.
     #[error("`{}` can't be {verb}", path.display())]
     File {
-        /// Which file.
         path: PathBuf,
-        /// "read" or "written".
+        /// The failed operation, either "read" or "written".
         verb: &'static str,
-        /// Why.
         #[source]
         source: std::io::Error,
     },
-    /// A file holds no document.
+    /// A file is not well-formed XML.
     #[error("`{}` is not a CIB", path.display())]
     NotXml {
-        /// Which file.
         path: PathBuf,
-        /// Where and why.
         #[source]
         source: cib::ParseError,
     },
-    /// A file holds a part of a document only, or something else.
+    /// A file's root element is not `<cib>`.
     #[error("`{}` is not a CIB: it holds <{name}>, not <cib>", path.display())]
     NotWhole {
-        /// Which file.
         path: PathBuf,
-        /// Its outermost element.
+        /// The name of the root element.
         name: String,
     },
-    /// The shadow copy that `CIB_shadow` names is not there.
+    /// The shadow copy named by `CIB_shadow` does not exist.
     #[error("there is no shadow copy `{name}`; `crm_shadow --create {name}` makes one")]
-    NoShadow {
-        /// Its name.
-        name: String,
-    },
+    NoShadow { name: String },
     /// The request was refused.
     #[error(transparent)]
     Refused(#[from] EditError),
-    /// The cluster answered otherwise than with a document.
+    /// The cluster returned an error.
     #[error("{message}")]
     Cluster {
-        /// The exit status for it.
+        /// The exit status for this error.
         code: ExitCode,
-        /// One sentence.
         message: String,
     },
 }
 
 impl SourceError {
-    /// Returns the exit status that tools use for it.
+    /// Returns the exit status that command-line tools use for this error.
     pub fn code(&self) -> ExitCode {
         match self {
             Self::NotConnected => ExitCode::Disconnect,
@@ -91,51 +81,50 @@ impl SourceError {
     }
 }
 
-/// The live cluster, as tools see it.
+/// Access to the CIB of the live cluster.
 pub trait Cluster {
-    /// Returns the document; of one section only where `section` names one.
+    /// Returns the CIB, or only the named section.
     ///
     /// # Errors
-    /// When the cluster can't be asked or refuses.
+    /// Returns an error if the cluster is unreachable or rejects the request.
     fn query(&mut self, section: Option<&str>) -> Result<Element, SourceError>;
 
-    /// Returns the document without waiting for this node's disk. It may lack the newest changes of the configuration.
+    /// Returns the CIB without waiting for this node's disk. The result may lack the latest
+    /// configuration changes.
     ///
     /// # Errors
-    /// When the cluster can't be asked or refuses.
+    /// Returns an error if the cluster is unreachable or rejects the request.
     fn query_at_once(&mut self) -> Result<Element, SourceError> {
         self.query(None)
     }
 
-    /// Changes the document; returns when the change is committed.
+    /// Changes the CIB and waits until the change is committed.
     ///
     /// # Errors
-    /// When the cluster can't be asked or refuses; then nothing was changed.
+    /// Returns an error if the cluster is unreachable or rejects the request.
     fn change(&mut self, request: &Request) -> Result<(), SourceError>;
 }
 
 /// Connects to the live cluster.
 ///
 /// # Errors
-/// When there is none.
+/// Returns an error if the cluster is not running on this node.
 pub fn connect() -> Result<Box<dyn Cluster>, SourceError> {
     let tool = env::args_os().next().unwrap_or_default();
     let tool = Path::new(&tool).file_name().unwrap_or_default().to_string_lossy().into_owned();
     Ok(Box::new(crate::live::Live::connect(&tool)?))
 }
 
-/// Where the document is.
+/// The location of the CIB.
 pub enum CibSource {
-    /// A file.
     File(PathBuf),
     /// A shadow copy and its file.
     Shadow {
         /// The name in `CIB_shadow`.
         name: String,
-        /// Its file.
         path: PathBuf,
     },
-    /// The cluster on this node.
+    /// The live cluster, accessed through the local node.
     Live(Box<dyn Cluster>),
 }
 
@@ -152,10 +141,10 @@ impl std::fmt::Debug for CibSource {
 }
 
 impl CibSource {
-    /// Chooses as all tools do: `CIB_shadow`, else `CIB_file`, else the live cluster.
+    /// Opens `CIB_shadow` if it is set, otherwise `CIB_file`, otherwise the live cluster.
     ///
     /// # Errors
-    /// When the shadow copy is not there, or no cluster runs.
+    /// Returns an error if the shadow copy does not exist or the cluster is not running.
     pub fn open() -> Result<Self, SourceError> {
         match Self::offline()? {
             Some(source) => Ok(source),
@@ -163,18 +152,16 @@ impl CibSource {
         }
     }
 
-    /// Takes the file that a tool's `--xml-file` names, else chooses as [`Self::open`].
-    ///
-    /// # Errors
-    /// As [`Self::open`].
+    /// Opens `file`, the value of a tool's `--xml-file` option. Without a file, behaves like
+    /// [`Self::open`].
     pub fn open_named(file: Option<&str>) -> Result<Self, SourceError> {
         file.map_or_else(Self::open, |file| Ok(Self::File(file.into())))
     }
 
-    /// Chooses among shadow copy and file; none when neither is named.
+    /// Opens `CIB_shadow` or `CIB_file`. Returns `None` if neither is set.
     ///
     /// # Errors
-    /// When the shadow copy is not there.
+    /// Returns an error if the shadow copy does not exist.
     pub fn offline() -> Result<Option<Self>, SourceError> {
         let set = |name| env::var_os(name).filter(|value| !value.is_empty());
         if let Some(name) = set("CIB_shadow") {
@@ -188,15 +175,12 @@ impl CibSource {
         Ok(set("CIB_file").map(|path| Self::File(path.into())))
     }
 
-    /// Tells whether this is the live cluster.
+    /// Returns `true` if the source is the live cluster.
     pub fn is_live(&self) -> bool {
         matches!(self, Self::Live(_))
     }
 
-    /// Returns the document.
-    ///
-    /// # Errors
-    /// When it can't be read.
+    /// Reads the whole CIB.
     pub fn query(&mut self) -> Result<Element, SourceError> {
         match self {
             Self::File(path) | Self::Shadow { path, .. } => read_with_status(path),
@@ -204,10 +188,11 @@ impl CibSource {
         }
     }
 
-    /// Changes the document and returns what it is now.
+    /// Changes the CIB and returns the new CIB.
     ///
     /// # Errors
-    /// When the change is refused, or can't be stored; then nothing was changed.
+    /// Returns an error if the change is rejected or cannot be stored, or if the new CIB cannot be
+    /// read.
     pub fn change(&mut self, request: &Request) -> Result<Element, SourceError> {
         match self {
             Self::File(path) | Self::Shadow { path, .. } => {
@@ -225,10 +210,7 @@ impl CibSource {
         }
     }
 
-    /// Changes the document without asking for the result.
-    ///
-    /// # Errors
-    /// As [`Self::change`].
+    /// Like [`Self::change`], but does not fetch the new CIB.
     pub fn send(&mut self, request: &Request) -> Result<(), SourceError> {
         match self {
             Self::Live(cluster) => cluster.change(request),
@@ -237,8 +219,8 @@ impl CibSource {
     }
 }
 
-/// Returns the directory of shadow copies: `CIB_shadow_dir`, else the cluster's own for root and
-/// hacluster, else one in the user's home.
+/// Returns the directory of shadow copies. `CIB_shadow_dir` overrides the default, which is the
+/// cluster's CIB directory for root and hacluster, and `~/.cib` for other users.
 pub fn shadow_directory() -> PathBuf {
     if let Some(directory) = env::var_os("CIB_shadow_dir").filter(|value| !value.is_empty()) {
         return directory.into();
@@ -258,24 +240,21 @@ pub fn shadow_path(name: &str) -> PathBuf {
     shadow_directory().join(format!("shadow.{name}"))
 }
 
-/// The largest file that is read. Eight times what a cluster takes; more would only exhaust memory.
+/// The maximum input size, which limits memory use. It is eight times the size that a cluster
+/// accepts.
 const MEGABYTES_MAX: u64 = 128;
 const BYTES_MAX: u64 = MEGABYTES_MAX << 20;
 
-/// Reads a document from a file, a pipe, or what bzip2 or xz made of one.
-///
-/// # Errors
-/// When it can't be read, or is no XML.
+/// Reads and parses XML from a file or pipe, which may be compressed with bzip2 or xz.
 pub fn read(path: &Path) -> Result<Element, SourceError> {
     let text = read_text(path)?;
     cib::parse(&text).map_err(|source| SourceError::NotXml { path: path.to_owned(), source })
 }
 
-/// Reads a whole document. A part of one would look like a cluster without nodes and resources, and
-/// a change would be written where nobody reads it.
+/// Like [`read`], but requires a complete CIB.
 ///
-/// # Errors
-/// As [`read`], and when the file holds something else.
+/// A fragment would look like a cluster without nodes or resources, and changes to it would have no
+/// effect.
 pub fn read_cib(path: &Path) -> Result<Element, SourceError> {
     let document = read(path)?;
     if document.name() == "cib" {
@@ -284,7 +263,7 @@ pub fn read_cib(path: &Path) -> Result<Element, SourceError> {
     Err(SourceError::NotWhole { path: path.to_owned(), name: document.name().to_owned() })
 }
 
-/// Reads a document that may be one of a node's own files, which have no status section.
+/// Reads a CIB and adds an empty status section if there is none, as in a node's on-disk CIB.
 fn read_with_status(path: &Path) -> Result<Element, SourceError> {
     read_cib(path).map(with_status)
 }
@@ -296,39 +275,33 @@ fn with_status(document: Element) -> Element {
     }
 }
 
-/// Reads a file's text, unpacked.
-///
-/// # Errors
-/// When it can't be read, or not in the encoding that it names.
+/// Reads a file, decompresses it if necessary, and decodes it as XML text.
 pub fn read_text(path: &Path) -> Result<String, SourceError> {
     let fail = |source| SourceError::File { path: path.to_owned(), verb: "read", source };
     let file = fs::File::open(path).map_err(fail)?;
-    // a pipe has no length, and a file may grow
+    // The length is only a hint, because a pipe has none and a file may grow.
     let length = file.metadata().map_or(0, |about| about.len());
     if length > BYTES_MAX {
         return Err(fail(too_large()));
     }
     let length = usize::try_from(length).map_or(0, |length| length + 1);
-    // glibc gives a large block a mapping of its own, and takes the next of its size from the heap
-    // once the first was given back: there what is made of the text, and of the plan, can have the
-    // pages that the text leaves, which else would all be new ones (a tenth of a plan's time)
+    // glibc uses `mmap` for a large block, but after that block is freed, it takes the next one of
+    // that size from the heap. This dummy allocation thus puts the text on the heap, where parsing
+    // and scheduling can later reuse its pages. That saves about a tenth of the scheduling time.
     drop(std::hint::black_box(Vec::<u8>::with_capacity(length)));
     let mut bytes = Vec::with_capacity(length);
     read_all(file, &mut bytes).map_err(fail)?;
     text_of(bytes).map_err(fail)
 }
 
-/// Reads standard input, unpacked.
-///
-/// # Errors
-/// As [`read_text`].
+/// Like [`read_text`], but reads from stdin.
 pub fn read_stdin() -> std::io::Result<String> {
     let mut bytes = Vec::new();
     read_all(std::io::stdin().lock(), &mut bytes)?;
     text_of(bytes)
 }
 
-/// Unpacks what bzip2 or xz made, and reads the text.
+/// Decompresses bzip2 or xz data if necessary, and decodes the text.
 fn text_of(mut bytes: Vec<u8>) -> std::io::Result<String> {
     if bytes.starts_with(b"BZh") {
         bytes = unpacked(bzip2::read::MultiBzDecoder::new(bytes.as_slice()))?;
@@ -347,7 +320,7 @@ fn unpacked(packed: impl std::io::Read) -> std::io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Reads to the end, or refuses what is too large; half a document is none.
+/// Reads `source` to the end. Returns an error for oversized input instead of truncating it.
 fn read_all(source: impl std::io::Read, bytes: &mut Vec<u8>) -> std::io::Result<()> {
     source.take(BYTES_MAX + 1).read_to_end(bytes)?;
     if bytes.len() as u64 > BYTES_MAX { Err(too_large()) } else { Ok(()) }
@@ -357,10 +330,10 @@ fn too_large() -> std::io::Error {
     std::io::Error::other(format!("it has more than {MEGABYTES_MAX} MB"))
 }
 
-/// Writes a document into a file, which stays the same file.
+/// Overwrites a file with the CIB, preserving the file's identity.
 ///
 /// # Errors
-/// When it can't be written; then the old one is still there.
+/// Returns an error if the file cannot be written. The old content is then kept.
 pub fn write(path: &Path, document: &Element) -> Result<(), SourceError> {
     let fail = |source| SourceError::File { path: path.to_owned(), verb: "written", source };
     rewrite(path, document.to_xml().as_bytes()).map_err(fail)
@@ -404,14 +377,14 @@ mod tests {
         let before = std::fs::read(&path).unwrap();
         assert_eq!(source.change(&create).unwrap_err().code(), ExitCode::Exists);
         assert_eq!(std::fs::read(&path).unwrap(), before);
-        // as it lies on a node's disk
+        // A node's on-disk CIB has no status section.
         std::fs::write(&path, "<cib epoch=\"1\"><configuration/></cib>").unwrap();
         assert!(source.query().unwrap().child("status").is_some());
         assert_eq!(std::fs::read_dir(&directory).unwrap().count(), 1);
         std::fs::remove_dir_all(&directory).unwrap();
     }
 
-    /// `<cib/>`, packed by xz.
+    /// `<cib/>`, compressed with xz.
     const PACKED: [u8; 60] = [
         0xfd, 0x37, 0x7a, 0x58, 0x5a, 0x00, 0x00, 0x01, 0x69, 0x22, 0xde, 0x36, 0x02, 0x00, 0x21,
         0x01, 0x1c, 0x00, 0x00, 0x00, 0x10, 0xcf, 0x58, 0xcc, 0x01, 0x00, 0x06, 0x3c, 0x63, 0x69,

@@ -1,4 +1,4 @@
-//! This machine and the hosts it knows: where its files are, and whose pcsd it may ask.
+//! The local host's file paths, known hosts and pcsd tokens.
 
 use std::path::PathBuf;
 
@@ -6,7 +6,7 @@ use corosync_conf::Conf;
 use model::Paths;
 use pcs::cluster::known_hosts::KnownHosts;
 
-/// Under this name a user's own list has the token for this host.
+/// The host name under which a user's `known-hosts` file stores the token for the local pcsd.
 pub const HERE: &str = "localhost";
 
 /// Returns the paths of this host.
@@ -14,7 +14,8 @@ pub fn paths() -> Paths {
     Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE))
 }
 
-/// Returns what helps where no cluster runs: one that was never set up cannot be started.
+/// Returns advice for when the cluster is not running. The advice depends on whether a cluster has
+/// been set up.
 pub fn how_to_start() -> &'static str {
     start_advice(paths().corosync_conf().exists())
 }
@@ -28,7 +29,7 @@ pub fn start_advice(is_set_up: bool) -> &'static str {
     }
 }
 
-/// Returns the names of the nodes in a corosync.conf, in order of their numbers.
+/// Returns the node names in `corosync.conf`, ordered by node ID.
 pub fn node_names(conf: &Conf) -> Vec<String> {
     conf.nodes.values().map(|node| node.name.to_string()).collect()
 }
@@ -53,7 +54,7 @@ pub fn known_hosts() -> Result<KnownHosts, String> {
     KnownHosts::parse(&text).map_err(|error| format!("'{}': {error}", path.display()))
 }
 
-/// Returns where a user's own tokens are; root needs none.
+/// Returns the path of the user's `known-hosts` file, or `None` for root, who needs no token.
 pub fn own_tokens() -> Option<PathBuf> {
     if nix::unistd::geteuid().is_root() {
         return None;
@@ -68,7 +69,7 @@ pub fn token() -> Option<String> {
     Some(KnownHosts::parse(&text).ok()?.known_hosts.get(HERE)?.token.clone())
 }
 
-/// Returns what the operating system says, without its number.
+/// Returns the message of an I/O error without the `(os error N)` suffix.
 pub fn reason(error: &std::io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or_default().to_owned()

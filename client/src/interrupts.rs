@@ -1,5 +1,7 @@
-//! Ctrl-C, `kill` and a lost terminal while a command has changed something for a while only. Such a change must go
-//! again, so the signal ends the command's waits at once and the command itself when it has tidied up.
+//! Defers SIGINT, SIGTERM and SIGHUP while a command has a temporary change in place.
+//!
+//! A signal ends the command's waits immediately, but terminates the process only after the change
+//! is undone.
 
 use std::io::{self, Write as _};
 use std::os::fd::AsFd as _;
@@ -11,7 +13,8 @@ use nix::sys::signalfd::{SfdFlags, SignalFd};
 
 const SIGNALS: [Signal; 3] = [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP];
 
-/// Holds these signals back until it is dropped; one that came meanwhile then ends the process.
+/// A guard that blocks SIGINT, SIGTERM and SIGHUP. A pending signal terminates the process when the
+/// guard is dropped.
 #[derive(Debug)]
 pub struct Held {
     signals: SigSet,
@@ -19,11 +22,11 @@ pub struct Held {
 }
 
 impl Held {
-    /// Holds them back from now on; `told` says what becomes of the change when one comes.
+    /// Starts blocking the signals. If one arrives, `message` is printed when the guard is dropped.
     pub fn new(told: String) -> Self {
         let ignored = ignored();
         let mut signals = SigSet::empty();
-        // what `nohup` or a shell's `&` has this process ignore must not end a wait either
+        // A signal that is ignored, for example because of `nohup` or `&`, must not end a wait.
         SIGNALS
             .into_iter()
             .filter(|signal| !ignored(*signal))
@@ -34,7 +37,7 @@ impl Held {
         }
     }
 
-    /// Tells whether one has come.
+    /// Returns `true` if one of the blocked signals is pending.
     pub fn has_come(&self) -> bool {
         has_come(&self.signals)
     }
@@ -43,15 +46,15 @@ impl Held {
 impl Drop for Held {
     fn drop(&mut self) {
         if self.has_come() {
-            // nobody is left to be told when the terminal is gone
+            // The write fails if the terminal is gone.
             let _gone = writeln!(io::stderr(), "Interrupted: {}", self.told);
         }
-        // what cannot be undone here ends with the process
+        // If unblocking fails, the signals stay blocked until the process exits.
         let _left = self.signals.thread_unblock();
     }
 }
 
-/// Tells which signals this process ignores.
+/// Returns a predicate that tests whether this process ignores a signal.
 fn ignored() -> impl Fn(Signal) -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
@@ -59,11 +62,11 @@ fn ignored() -> impl Fn(Signal) -> bool {
     move |signal| mask & (1 << (signal as i32 - 1)) != 0
 }
 
-/// How soon a signal that is held back ends a wait.
+/// The interval for polling for a pending signal.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
-/// Returns when a signal comes that is held back; never where none is. It stays there, so that it still ends the
-/// process later.
+/// Completes when a blocked termination signal is pending, or never if none is blocked. The signal
+/// stays pending, so it still terminates the process later.
 pub(crate) async fn interrupted() {
     let mut held = SigSet::empty();
     let blocked = SigSet::thread_get_mask().unwrap_or(held);

@@ -1,5 +1,4 @@
-//! What commands need of this machine and of the cluster: the configuration from a file or the running cluster,
-//! other hosts, agents, the terminal.
+//! Shared code for command-line tools: access to the CIB, other hosts, agents and the terminal.
 
 pub mod agent_files;
 pub mod agents;

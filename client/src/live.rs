@@ -1,5 +1,5 @@
-//! The running cluster on this host, over its node daemon's socket. A tool makes few calls, so they
-//! block; the small runtime they need is made with the first one.
+//! A blocking client for the local node daemon's socket. Each connection has its own
+//! single-threaded runtime.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -22,45 +22,45 @@ use wire::tools::{
     WatchRequest,
 };
 
-/// An election takes less than a second, on a busy machine a few: so often, and this far apart, a change is
-/// tried again when there is no DC.
+/// The number of retries for a change while there is no DC. An election takes less than a second,
+/// or a few seconds on a busy host.
 const ELECTION_LOOKS: u32 = 15;
 const ELECTION_PAUSE: Duration = Duration::from_millis(200);
 
-/// Timeout for the probes at the end of a move from Pacemaker.
+/// The timeout for the probes at the end of a migration from Pacemaker.
 const PROBES_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Why the cluster could not be asked.
+/// An error from a request to the local node daemon.
 #[derive(Debug, thiserror::Error)]
 pub enum LiveError {
-    /// Nobody listens: the cluster does not run on this host.
+    /// The cluster is not running on this host.
     #[error("cluster is not currently running on this node")]
     NotRunning,
-    /// The environment names a cluster on another host.
+    /// The given environment variable selects a cluster on another host, which is unsupported.
     #[error(
         "{0} is set and names the cluster of another host, but this program reaches only the \
          cluster of its own host; run the command on that host, or unset {0}"
     )]
     Elsewhere(&'static str),
-    /// Somebody listens and the call failed.
+    /// The connection succeeded, but the request failed.
     #[error("the cluster's daemon did not answer: {0}")]
     Failed(String),
-    /// The access lists do not let this user.
+    /// The user lacks permission.
     #[error("{0}")]
     Denied(String),
-    /// It was asked for a change while only a plan was wanted.
+    /// A change was requested on a read-only connection, as in a dry run.
     #[error("this can't be planned: part of it is no change of the configuration")]
     ReadOnly,
-    /// It answered what makes no sense.
+    /// The response could not be parsed.
     #[error("the cluster's daemon answered what makes no sense: {0}")]
     Nonsense(String),
-    /// Somebody does not want to wait any longer.
+    /// A signal interrupted the wait.
     #[error("interrupted")]
     Interrupted,
 }
 
 impl LiveError {
-    /// Returns the exit status that tools use for it.
+    /// Returns the exit status that command-line tools use for this error.
     pub fn code(&self) -> ExitCode {
         match self {
             Self::NotRunning => ExitCode::Disconnect,
@@ -74,12 +74,12 @@ impl LiveError {
     }
 }
 
-/// What was asked for of the document.
+/// The response to a query for part of the CIB.
 #[derive(Debug)]
 pub struct Excerpt {
-    /// It, or more.
+    /// The requested part of the CIB, and possibly more.
     pub document: Element,
-    /// Nothing is left out.
+    /// `true` if `document` is the complete CIB.
     pub is_whole: bool,
 }
 
@@ -90,9 +90,9 @@ pub struct Live {
     client: ClusterClient<Channel>,
     caller: Caller,
     read_only: bool,
-    /// Ends a move from Pacemaker whatever the first plan is.
+    /// `true` to finish a migration from Pacemaker even if the first plan would disrupt resources.
     force: bool,
-    /// What was asked for before it is needed.
+    /// The background request started by `prefetch_info`.
     ahead: Option<JoinHandle<Result<LiveInfo, LiveError>>>,
 }
 
@@ -163,7 +163,7 @@ impl Live {
         self.read_only = read_only;
     }
 
-    /// Returns the connection for a command that has, or lacks, `--force`.
+    /// Sets whether the command was given `--force`.
     pub fn with_force(self, force: bool) -> Self {
         Self { force, ..self }
     }
@@ -172,19 +172,20 @@ impl Live {
         if self.read_only { Err(LiveError::ReadOnly) } else { Ok(()) }
     }
 
-    /// Connects to the node daemon whose socket `SYSTOLE_ROOT` and the usual path name.
+    /// Connects to the local node daemon. `SYSTOLE_ROOT` prefixes the socket path.
     ///
     /// # Errors
-    /// The cluster does not run here, or the caller means another one.
+    /// Returns an error if the cluster is not running here or the environment selects a remote
+    /// cluster.
     pub fn connect(tool: &str) -> Result<Self, LiveError> {
         Endpoint::from_environment(tool).connect()
     }
 
-    /// Changes the configuration; returns when the change is committed, or refused. Where a DC is just being elected, or
-    /// hands over, nothing was done, and it waits a moment for that.
+    /// Submits a configuration change and waits until it is committed or rejected. Retries briefly
+    /// during a DC election or handover.
     ///
     /// # Errors
-    /// The call failed; whether the change was made is then unknown.
+    /// Returns an error if the request fails. The change may or may not have been applied.
     pub fn change(&mut self, change: Change) -> Result<Outcome, LiveError> {
         self.writable()?;
         let change = Change { caller: Some(self.caller.clone()), ends_move: self.force, ..change };
@@ -192,7 +193,8 @@ impl Live {
         if ExitCode::from_code(outcome.code) != ExitCode::Unsafe || change.ends_move {
             return Ok(outcome);
         }
-        // The change ends a move from Pacemaker, and the DC wants its plan checked.
+        // The change ends a migration from Pacemaker, so the DC requires a check of the resulting
+        // plan.
         let objections = if self.wait_idle(PROBES_TIMEOUT)? {
             let document = self.query(None).map_err(|error| LiveError::Failed(error.chain()))?;
             move_over::objections(&document)
@@ -222,35 +224,33 @@ impl Live {
         Ok(self.runtime.block_on(self.client.apply(change)).map_err(failed)?.into_inner())
     }
 
-    /// Changes the configuration, if it is still of the version (`admin_epoch.epoch`) that `base`
-    /// names; the error's code is [`ExitCode::Old`] when it is not.
+    /// Changes the configuration if its version (`admin_epoch.epoch`) still equals `base`.
     ///
     /// # Errors
-    /// The change was refused, or the call failed.
+    /// Returns an error if the change is rejected or the request fails. A version mismatch has the
+    /// code [`ExitCode::Old`].
     pub fn change_from(&mut self, request: &Request, base: String) -> Result<(), SourceError> {
         let change = Change { base, ..to_wire(request) };
         accepted(&self.change(change)?)
     }
 
-    /// Has the cluster do something; returns when it is done, or accepted where it takes time.
-    ///
-    /// # Errors
-    /// The call failed.
+    /// Requests a cluster action. Returns when the action has finished or, for a long-running
+    /// action, has been accepted.
     pub fn act(&mut self, kind: wire::tools::action::Kind) -> Result<Outcome, LiveError> {
         self.writable()?;
         let action = Action { caller: Some(self.caller.clone()), kind: Some(kind) };
         Ok(self.runtime.block_on(self.client.act(action)).map_err(failed)?.into_inner())
     }
 
-    /// Waits for a moment, where this node does not know yet what the others decided.
+    /// Sleeps for `time`, for example to let a cluster decision reach this node.
     pub fn pause(&mut self, time: Duration) {
         self.runtime.block_on(async { tokio::time::sleep(time).await });
     }
 
-    /// Waits until no transition is in progress; false when that took longer than `patience`.
+    /// Waits until no transition is in progress. Returns `false` if `timeout` expires first.
     ///
     /// # Errors
-    /// The call failed, no node decides, or a signal came that is held back.
+    /// Returns an error if the request fails, there is no DC, or a signal interrupts the wait.
     pub fn wait_idle(&mut self, patience: Duration) -> Result<bool, LiveError> {
         self.writable()?;
         let timeout_ms = u64::try_from(patience.as_millis()).unwrap_or(u64::MAX);
@@ -270,10 +270,7 @@ impl Live {
         }
     }
 
-    /// Asks for transient attributes, or sets or takes one away.
-    ///
-    /// # Errors
-    /// The call failed.
+    /// Queries, sets or deletes transient node attributes.
     pub fn attributes(&mut self, request: AttributeRequest) -> Result<AttributeReply, LiveError> {
         if request.verb() != wire::tools::attribute_request::Verb::Query {
             self.writable()?;
@@ -282,25 +279,20 @@ impl Live {
         Ok(self.runtime.block_on(self.client.attributes(request)).map_err(failed)?.into_inner())
     }
 
-    /// Returns what is known beside the document.
-    ///
-    /// # Errors
-    /// The call failed.
+    /// Returns the runtime state that is not stored in the CIB.
     pub fn info(&mut self) -> Result<LiveInfo, LiveError> {
         self.runtime.block_on(info(&mut self.client, &self.caller))
     }
 
-    /// Begins to ask for [`Self::info_with_obstacles`]: the answer comes while something else is asked for and read.
+    /// Starts the request for [`Self::info_with_obstacles`] in the background, so that it overlaps
+    /// with other requests.
     pub fn ask_ahead(&mut self) {
         let asked = info_with_obstacles(self.client.clone(), self.caller.clone());
         self.ahead = Some(self.runtime.spawn(asked));
     }
 
-    /// Returns what is known beside the document, with what the DC waits for: only the DC itself
-    /// knows that, and people ask any node.
-    ///
-    /// # Errors
-    /// The call failed.
+    /// Returns the runtime state that is not stored in the CIB, including the conditions that the
+    /// DC is waiting for. If another node is the DC, those conditions are fetched from it.
     pub fn info_with_obstacles(&mut self) -> Result<LiveInfo, LiveError> {
         match self.ahead.take() {
             Some(asked) => self
@@ -314,10 +306,7 @@ impl Live {
         }
     }
 
-    /// Waits until something happens in the cluster, but no longer than `limit`.
-    ///
-    /// # Errors
-    /// The call failed.
+    /// Waits for the next cluster event, for at most `limit`.
     pub fn wait_for_event(&mut self, limit: Duration) -> Result<(), LiveError> {
         let Self { runtime, client, caller, .. } = self;
         let event = async {
@@ -331,11 +320,8 @@ impl Live {
         runtime.block_on(async { tokio::time::timeout(limit, event).await }).unwrap_or(Ok(()))
     }
 
-    /// Calls `each` with every event of the journal (a JSON object) from now on, until it returns
-    /// false or the node daemon ends.
-    ///
-    /// # Errors
-    /// The call failed.
+    /// Calls `each` with every new journal event as a JSON object, until `each` returns `false` or
+    /// the node daemon exits.
     pub fn watch(&mut self, mut each: impl FnMut(&str) -> bool) -> Result<(), LiveError> {
         self.runtime.block_on(async {
             let mut stream = self
@@ -363,7 +349,7 @@ async fn info_with_obstacles(
     mut client: ClusterClient<Channel>,
     caller: Caller,
 ) -> Result<LiveInfo, LiveError> {
-    // nearly always another node is the DC, so it is asked before that is known
+    // The DC is usually another node, so query it in parallel.
     let obstacles = tokio::spawn({
         let (mut client, caller) = (client.clone(), Some(caller.clone()));
         let kind = wire::tools::action::Kind::WaitIdle(WaitIdle { timeout_ms: 0 });
@@ -373,17 +359,18 @@ async fn info_with_obstacles(
     if info.dc.as_ref().is_none_or(|dc| *dc == info.local_node) {
         return Ok(info);
     }
-    // a DC that does not answer is noticed by the membership, and a status is shown all the same
+    // Show the status even if the DC does not respond. The membership layer detects that failure.
     let Ok(Ok(answer)) = obstacles.await else { return Ok(info) };
     if let Ok(all) = cib::parse(&answer.into_inner().xml) {
         let texts = all.children().filter_map(|one| one.get("text").map(str::to_owned));
-        // it knows what this node has seen of it, too
+        // The DC's list includes everything in the local list.
         info.waiting = texts.collect();
     }
     Ok(info)
 }
 
-/// Says why nobody answers on the node daemon's socket; the transport keeps that to itself.
+/// Determines why the node daemon's socket is unreachable. The transport error does not expose the
+/// cause.
 fn why_unreachable(socket: &Path) -> LiveError {
     match std::os::unix::net::UnixStream::connect(socket) {
         Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => {
@@ -396,8 +383,8 @@ fn why_unreachable(socket: &Path) -> LiveError {
     }
 }
 
-/// Returns the variable by which the caller asks for the cluster of another host. Pacemaker's tools
-/// then connect there, so a change must not be made here.
+/// Returns the name of a set environment variable that selects a remote cluster. Pacemaker's tools
+/// would connect to that host, so the local cluster must not be changed.
 fn names_another_host(value: impl Fn(&str) -> Option<std::ffi::OsString>) -> Option<&'static str> {
     let is_set = |name: &&str| value(name).is_some_and(|value| !value.is_empty());
     ["CIB_server", "CIB_port"].into_iter().find(is_set)
@@ -437,38 +424,26 @@ impl From<LiveError> for SourceError {
 }
 
 impl Live {
-    /// Returns the document with an empty status section: the status is most of a large document,
-    /// and who changes the configuration has no use for it.
-    ///
-    /// # Errors
-    /// The call failed.
+    /// Returns the CIB with an empty status section. The status is most of a large CIB and is not
+    /// needed to edit the configuration.
     pub fn configuration(&mut self) -> Result<Element, SourceError> {
         let request = QueryRequest { without_status: true, ..QueryRequest::default() };
-        // a node daemon of an earlier version sends the status all the same
+        // An older node daemon sends the status section anyway.
         self.ask(request).map(with_empty_status)
     }
 
-    /// Returns the status section, with the histories of these primitives only.
-    ///
-    /// # Errors
-    /// The call failed.
+    /// Returns the status section with the operation histories of only these primitives.
     pub fn histories(&mut self, primitives: Vec<String>) -> Result<Element, SourceError> {
         let section = "status".to_owned();
         self.ask(QueryRequest { section, histories_of: primitives, ..QueryRequest::default() })
     }
 
-    /// Returns what of the document the state of nodes and resources is read from.
-    ///
-    /// # Errors
-    /// The call failed.
+    /// Returns the parts of the CIB needed to determine the state of nodes and resources.
     pub fn state(&mut self) -> Result<Excerpt, SourceError> {
         self.excerpt(QueryRequest { for_state: true, ..QueryRequest::default() })
     }
 
-    /// Returns what of the document explains a resource.
-    ///
-    /// # Errors
-    /// The call failed.
+    /// Returns the parts of the CIB needed to explain the state of one resource.
     pub fn about_resource(&mut self, id: &str) -> Result<Excerpt, SourceError> {
         let about_resource = id.to_owned();
         self.excerpt(QueryRequest { about_resource, ..QueryRequest::default() })
@@ -488,7 +463,7 @@ impl Live {
     }
 }
 
-/// Returns a document without what its status section holds.
+/// Returns the CIB with an empty status section.
 pub fn with_empty_status(mut document: Element) -> Element {
     document.retain_children(|child| child.name() != "status");
     document.with_child(Element::new("status"))
@@ -516,7 +491,7 @@ fn accepted(outcome: &Outcome) -> Result<(), SourceError> {
     }
 }
 
-/// Returns a request's wire form.
+/// Converts a request to its protobuf form.
 fn to_wire(request: &Request) -> Change {
     let (action, target, xml) = match request {
         Request::Create { target, xml } => ("create", Some(target), Some(xml)),
@@ -544,7 +519,7 @@ fn to_wire(request: &Request) -> Change {
     }
 }
 
-/// Tells whether nothing was done, and a moment later somebody can.
+/// Returns `true` if the change was not applied and a retry may succeed.
 fn is_to_be_tried_again(code: ExitCode) -> bool {
     matches!(code, ExitCode::NoDc | ExitCode::TempFail)
 }
@@ -578,7 +553,7 @@ mod tests {
         };
         allow(0o000);
         let told = std::thread::spawn(move || {
-            // root is let in everywhere; this thread alone becomes somebody else
+            // Root bypasses permission checks, so switch this thread to an unprivileged user.
             nix::unistd::setfsuid(nix::unistd::Uid::from_raw(65_534));
             why_unreachable(&socket)
         });

@@ -1,4 +1,5 @@
-//! Checks whether leaving maintenance mode after a move between Pacemaker and Systole would disturb a service.
+//! Checks whether leaving maintenance mode after a migration between Pacemaker and Systole would
+//! disrupt a service.
 
 use std::fmt;
 
@@ -12,9 +13,9 @@ use status::clock;
 pub enum Objection {
     /// The cluster has not finished its probes.
     Busy,
-    /// Nobody knows what runs on this node.
+    /// The named node is not online, so the state of its resources is unknown.
     Absent(String),
-    /// The first plan has this action.
+    /// The first plan contains this disruptive action.
     Action(Consequence),
 }
 
@@ -51,7 +52,8 @@ fn managed(document: &Element) -> Element {
     cib::upgrade::to_current(&document).unwrap_or(document)
 }
 
-/// Returns why the end of maintenance mode would disturb a service. A start or a promotion alone disturbs none.
+/// Returns the reasons why leaving maintenance mode could disrupt a service. Starts and promotions
+/// are not disruptive.
 pub fn objections(document: &Element) -> Vec<Objection> {
     let absent = state(document).nodes.into_iter().filter(|node| !node.online || node.pending);
     let harmful = first_plan(document)
@@ -60,7 +62,7 @@ pub fn objections(document: &Element) -> Vec<Objection> {
     absent.map(|node| Objection::Absent(node.name)).chain(harmful.map(Objection::Action)).collect()
 }
 
-/// Returns the refusal for these objections; `forced` is the command that overrides it.
+/// Formats the error message for these objections. `forced` is the command that overrides them.
 pub fn refusal(objections: &[Objection], forced: &str) -> String {
     let lines: String = objections.iter().map(|objection| format!("  * {objection}\n")).collect();
     format!(
@@ -73,7 +75,8 @@ pub fn refusal(objections: &[Objection], forced: &str) -> String {
 mod tests {
     use super::*;
 
-    /// Two nodes in maintenance mode; `web` runs on a, and needs the attribute `link`.
+    /// Returns the CIB of two nodes in maintenance mode. `web` runs on node `a` and requires the
+    /// attribute `link`.
     fn cluster(attribute: &str, second_is_up: bool) -> Element {
         let (member, crmd, join) =
             if second_is_up { (true, "online", "member") } else { (false, "offline", "down") };

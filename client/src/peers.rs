@@ -1,4 +1,5 @@
-//! Asking pcsd: of other hosts over HTTPS with a pinned certificate, of this host over its socket.
+//! A pcsd client. It uses HTTPS with a pinned certificate for remote hosts, and a Unix socket for
+//! the local host.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,40 +22,40 @@ use tokio_rustls::TlsConnector;
 
 use crate::hosts::reason;
 
-/// A host on the same network answers within milliseconds; one that does not within this is off.
+/// The connection timeout. A host on the same network normally responds within milliseconds.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The fields of a request.
+/// The form fields of a request.
 pub type Fields = Vec<(&'static str, String)>;
 
-/// A host to be asked.
+/// A remote host that runs pcsd.
 #[derive(Clone, Debug)]
 pub struct RemoteHost {
-    /// What people call it.
+    /// The host's display name.
     pub name: String,
-    /// Where its pcsd listens and what proves us to it.
+    /// The addresses of the host's pcsd and the credentials for it.
     pub host: KnownHost,
 }
 
-/// Why a host gave no good answer.
+/// An error from a request to pcsd.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Trouble {
-    /// Nobody answers there.
+    /// The connection failed or was lost.
     Unreachable(String),
-    /// It did not answer in time.
+    /// The host did not respond within the given time.
     TimedOut(Duration),
-    /// It does not take our token.
+    /// The host rejected the token.
     NotAuthorized,
-    /// The user may not do this.
+    /// The user lacks permission for the request.
     Forbidden(String),
-    /// It is not the host that gave the token, or has a new certificate.
+    /// The host's certificate differs from the pinned certificate.
     OtherCertificate,
-    /// It says why it did not do it.
+    /// The request failed for the given reason.
     Refused(String),
 }
 
 impl Trouble {
-    /// Says what is wrong with a host and how to go on.
+    /// Returns the error message for the host `name`, with a suggested fix where possible.
     pub fn text(&self, name: &str) -> String {
         match self {
             Self::Unreachable(reason) => format!("Unable to connect to {name} ({reason})"),
@@ -65,7 +66,7 @@ impl Trouble {
                 "Unable to authenticate to {name} (HTTP error: 401), try running 'pcs host auth {name}'"
             ),
             Self::Forbidden(reply) => {
-                // older versions and the original pcsd give no reason
+                // Older Systole versions and the original pcsd send no reason.
                 let reason = reply.strip_prefix("Permission denied").unwrap_or_default();
                 format!("{name}: Permission denied (HTTP error: 403){}", reason.trim_end())
             }
@@ -79,23 +80,24 @@ impl Trouble {
     }
 }
 
-/// An answer and the certificate it came with.
+/// A response from pcsd and the fingerprint of the server's certificate.
 #[derive(Debug)]
 pub struct Answer {
-    /// The text or JSON.
+    /// The response body, as plain text or JSON.
     pub body: String,
     /// SHA-256 of the certificate in hex.
     pub fingerprint: String,
 }
 
-/// Takes every certificate whose owner can sign, or only the one that was pinned.
+/// A certificate verifier that accepts only the pinned certificate, or any certificate if none is
+/// pinned. Handshake signatures are always verified.
 #[derive(Debug)]
 struct Pinned {
     fingerprint: Option<String>,
     provider: Arc<CryptoProvider>,
 }
 
-/// Marks the refusal of a certificate in rustls's error.
+/// The text that identifies a fingerprint mismatch in a rustls error.
 const OTHER_CERTIFICATE: &str = "not the pinned certificate";
 
 impl ServerCertVerifier for Pinned {
@@ -145,7 +147,7 @@ pub fn fingerprint(certificate: &CertificateDer<'_>) -> String {
     digest.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Runs something that talks to hosts.
+/// Runs a future to completion on a new single-threaded runtime.
 pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, String> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -154,7 +156,7 @@ pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, String> {
     Ok(runtime.block_on(work))
 }
 
-/// Asks one host; its addresses are tried in order.
+/// Sends a request to one host, trying its addresses in order.
 pub async fn ask(
     peer: &RemoteHost,
     request: Request,
@@ -178,7 +180,7 @@ pub async fn ask(
     tokio::time::timeout(limit, asked).await.unwrap_or(Err(Trouble::TimedOut(limit)))
 }
 
-/// Asks all hosts at once and hands over each answer as it arrives.
+/// Sends a request to all hosts concurrently, and calls `arrived` with each result.
 pub async fn ask_all(
     peers: &[RemoteHost],
     request: Request,
@@ -201,7 +203,7 @@ pub async fn ask_all(
     }
 }
 
-/// Asks the pcsd of this host.
+/// Sends a request to the local pcsd.
 pub async fn ask_local(
     socket: &Path,
     request: Request,
@@ -240,7 +242,7 @@ async fn connect(
         let stream = TcpStream::connect(address).await.map_err(unreachable)?;
         stream.set_nodelay(true).map_err(unreachable)?;
         notice_its_loss(&stream).map_err(|error| unreachable(error.into()))?;
-        // The certificate is pinned, not bound to a name.
+        // The server name is arbitrary, because only the certificate's fingerprint is checked.
         let name = ServerName::try_from("pcsd")
             .map_err(|error| Trouble::Unreachable(error.to_string()))?;
         TlsConnector::from(Arc::new(config)).connect(name, stream).await.map_err(|error| {
@@ -259,19 +261,19 @@ async fn connect(
     Ok((stream, shown))
 }
 
-/// Has the kernel ask now and then whether the other one's kernel is still there: stopping a cluster
-/// may take long, and a host that lost its power meanwhile will never answer.
+/// Enables TCP keepalive. A request such as a cluster stop can take long, and a host that loses
+/// power in the meantime never responds.
 fn notice_its_loss(stream: &TcpStream) -> nix::Result<()> {
     use nix::sys::socket::{setsockopt, sockopt};
     setsockopt(stream, sockopt::KeepAlive, &true)?;
     setsockopt(stream, sockopt::TcpKeepIdle, &5)?;
     setsockopt(stream, sockopt::TcpKeepInterval, &2)?;
     setsockopt(stream, sockopt::TcpKeepCount, &3)?;
-    // the same for a question that it has not even received
+    // Also time out if sent data is never acknowledged.
     setsockopt(stream, sockopt::TcpUserTimeout, &11_000)
 }
 
-/// Says why there is no answer: what went wrong on the wire, if something did.
+/// Converts an HTTP error, preferring the message of an underlying I/O error.
 fn lost(error: hyper::Error) -> Trouble {
     let mut cause: &dyn std::error::Error = &error;
     while let Some(deeper) = cause.source() {
@@ -293,7 +295,7 @@ where
 {
     let (mut sender, connection) =
         hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(lost)?;
-    // It ends with the answer, or with the task that waits for it.
+    // The connection task ends once the response has arrived or the request is dropped.
     tokio::spawn(async move { connection.await.ok() });
     let body = form_urlencoded::Serializer::new(String::new())
         .extend_pairs(fields.iter().map(|(name, value)| (*name, value.as_str())))

@@ -1,5 +1,5 @@
-//! Files that a user names, written whole or not at all. They keep their links and permissions; the files of the daemons
-//! get fixed ones, from [`exec::files`].
+//! Writes user-specified files safely, preserving their links and permissions. Daemon files have
+//! fixed permissions and use [`exec::files`] instead.
 
 use std::fs;
 use std::io::ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
@@ -10,23 +10,21 @@ use std::path::Path;
 
 use nix::sys::signal::{SigSet, Signal};
 
-/// The mode of a new file, before the process's mask takes its part.
+/// The mode of a new file, before the umask is applied.
 const MODE: u32 = 0o666;
 
-/// Writes a file in one step: whoever reads meanwhile sees the old one or the new one. What a link
-/// points to is replaced, not the link; the permissions of a file that is there are kept. What is
-/// no file (`/dev/null`, a pipe) can't be replaced and is written to.
+/// Replaces a file atomically and keeps its permissions.
+///
+/// Symlinks are followed. Special files such as `/dev/null` or pipes are written directly.
 ///
 /// # Errors
-/// When it can't be written; then an old file is still there.
+/// Returns an error if the file cannot be written. The old file is then unchanged.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     replace_with_mode(path, bytes, MODE)
 }
 
-/// Does the same with the mode that a new file gets; nobody else reads it while it is written.
-///
-/// # Errors
-/// When it can't be written; then an old file is still there.
+/// Like `replace`, but creates a new file with `mode`. The temporary file also has that mode while
+/// it is written.
 pub fn replace_with_mode(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     let target = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let before = fs::metadata(&target).ok();
@@ -56,8 +54,8 @@ pub fn replace_with_mode(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()>
     }
     stored?;
     match exec::files::sync_directory(directory) {
-        // A user may write into a directory that they may not read, and some file systems sync no directories. The
-        // file is in its place all the same.
+        // The directory may be writable but not readable, and some file systems cannot sync
+        // directories. The file has been replaced anyway.
         Err(error) if matches!(error.kind(), PermissionDenied | InvalidInput | Unsupported) => {
             Ok(())
         }
@@ -65,12 +63,12 @@ pub fn replace_with_mode(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()>
     }
 }
 
-/// Writes new text into a file that stays the same file: its owner, its mode, its hard links and
-/// what is mounted on it are kept, and nobody needs to be allowed to write to its directory. It is
-/// made when it is not there.
+/// Overwrites a file in place, or creates it. This preserves its owner, mode, hard links and bind
+/// mounts, and needs no write access to the directory.
 ///
 /// # Errors
-/// When it can't be written, above all when the disk is full; then the old text is still there.
+/// Returns an error if the file cannot be written, for example because the disk is full. The old
+/// content is then restored.
 pub fn rewrite(path: &Path, bytes: &[u8]) -> io::Result<()> {
     if fs::metadata(path).is_ok_and(|about| !about.is_file()) {
         return fs::OpenOptions::new().write(true).open(path)?.write_all(bytes);
@@ -80,24 +78,24 @@ pub fn rewrite(path: &Path, bytes: &[u8]) -> io::Result<()> {
         fs::OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;
     let mut old = Vec::new();
     file.read_to_end(&mut old)?;
-    // A file that may not grow so far ends a process by this signal, in the middle of the text. It waits until the
-    // old text is back.
+    // Exceeding the file size limit raises SIGXFSZ, which would kill the process in the middle of
+    // the write. Block it until the old content is restored.
     let mut too_large = SigSet::empty();
     too_large.add(Signal::SIGXFSZ);
     too_large.thread_block()?;
     let written = reserve(&file, bytes.len()).and_then(|()| put(&file, bytes));
     if written.is_err() {
-        // the first error is the one to tell
+        // Report the original error, not one from the rollback.
         let _first_error_counts = if is_new { fs::remove_file(path) } else { put(&file, &old) };
     }
     too_large.thread_unblock()?;
     written
 }
 
-/// Puts a text in the place of a file's text.
+/// Overwrites the content of an open file.
 ///
-/// A longer text is covered with empty lines in the same step, before the file is cut: a process that is killed in
-/// between leaves no remains of it.
+/// If the old content is longer, the same write pads the rest with newlines. A process that is
+/// killed before the truncation thus leaves no old data behind.
 fn put(file: &fs::File, bytes: &[u8]) -> io::Result<()> {
     let length = bytes.len() as u64;
     let remains = file.metadata()?.len().saturating_sub(length);
@@ -107,14 +105,14 @@ fn put(file: &fs::File, bytes: &[u8]) -> io::Result<()> {
         let remains = usize::try_from(remains).map_err(io::Error::other)?;
         file.write_all_at(&[bytes, &vec![b'\n'; remains]].concat(), 0)?;
     }
-    // another writer may have made it shorter in the meantime: it must not get a tail of zeros
+    // Another writer may have shortened the file, and `set_len` would then append zeros.
     if file.metadata()?.len() > length {
         file.set_len(length)?;
     }
     file.sync_all()
 }
 
-/// Takes the room that a text needs on the disk before any of the old text is lost.
+/// Preallocates disk space, so that a full disk is detected before the old content is overwritten.
 fn reserve(file: &fs::File, length: usize) -> io::Result<()> {
     use nix::errno::Errno;
     use nix::fcntl::{FallocateFlags, fallocate};
@@ -123,7 +121,7 @@ fn reserve(file: &fs::File, length: usize) -> io::Result<()> {
         return Ok(());
     }
     match fallocate(file, FallocateFlags::FALLOC_FL_KEEP_SIZE, 0, length) {
-        // some file systems can't; there the old text is written back when the new one does not fit
+        // Some file systems cannot preallocate. On those, a failed write is rolled back instead.
         Ok(()) | Err(Errno::EOPNOTSUPP | Errno::ENOSYS | Errno::EINVAL) => Ok(()),
         Err(error) => Err(error.into()),
     }

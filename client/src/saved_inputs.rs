@@ -1,4 +1,4 @@
-//! The inputs of the scheduler that a host has kept: what the cluster knew when it decided.
+//! Finds the scheduler inputs (`pe-input` files) saved on this host.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -8,13 +8,13 @@ use pcs::cluster::protocol::SavedInput;
 
 use crate::cib_source::read_text;
 
-/// An input is written a little after the time that it names.
+/// The maximum delay between an input's timestamp and the time its file is written.
 const WRITTEN_AFTER: Duration = Duration::from_secs(60);
 
-/// Finds the input that the scheduler had last at a moment, in seconds since 1970.
+/// Returns the newest scheduler input at or before the Unix time `moment`.
 ///
 /// # Errors
-/// The directory or the input cannot be read.
+/// Returns an error if the directory cannot be read.
 pub fn newest(directory: &Path, moment: i64) -> io::Result<Option<SavedInput>> {
     let entries = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -31,7 +31,7 @@ pub fn newest(directory: &Path, moment: i64) -> io::Result<Option<SavedInput>> {
         .collect();
     found.sort();
     for (_, path) in found.into_iter().rev() {
-        // one of the series may have been given to a newer input meanwhile, or be damaged
+        // The file may be damaged, or may have been overwritten by a newer input.
         let Ok(text) = read_text(&path) else { continue };
         let Some(time) = made_at(&text).filter(|time| *time <= moment) else { continue };
         let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -40,7 +40,7 @@ pub fn newest(directory: &Path, moment: i64) -> io::Result<Option<SavedInput>> {
     Ok(None)
 }
 
-/// Returns when the scheduler was asked; the outermost element says it.
+/// Returns the `execution-date` of a scheduler input.
 fn made_at(text: &str) -> Option<i64> {
     let (_, rest) = text.split_once("execution-date=\"")?;
     rest.split('"').next()?.parse().ok()

@@ -1,4 +1,4 @@
-//! Archives (`.tar.bz2`) of the cluster's files: written for backups and reports, read for restores.
+//! Reads and writes the `.tar.bz2` archives used for backups and reports.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read as _, Write as _};
@@ -7,31 +7,32 @@ use bzip2::Compression;
 use bzip2::read::MultiBzDecoder;
 use bzip2::write::BzEncoder;
 
-/// All files of a cluster are small; more than this is none of ours and would fill the memory.
+/// The limit on the uncompressed size, which prevents memory exhaustion. Real cluster archives are
+/// much smaller.
 const UNPACKED_MAX: u64 = 512 * 1024 * 1024;
 
-/// Files of an archive by their names in it.
+/// The contents of an archive's files, keyed by path.
 pub type Files = BTreeMap<String, Vec<u8>>;
 
-/// One file to be packed.
+/// A file to add to an archive.
 #[derive(Clone, Debug)]
 pub struct Packed {
-    /// Its name in the archive.
+    /// The path within the archive.
     pub name: String,
-    /// Its permissions.
+    /// The permission bits.
     pub mode: u32,
-    /// Its content.
     pub content: Vec<u8>,
 }
 
 impl Packed {
-    /// Makes a file that everybody may read.
+    /// Creates a world-readable entry.
     pub fn public(name: &str, content: impl Into<Vec<u8>>) -> Self {
         Self { name: name.to_owned(), mode: 0o644, content: content.into() }
     }
 }
 
-/// Packs files, in this order, all of the same time.
+/// Creates an archive of `files` in the given order. `seconds` is the modification time of every
+/// entry.
 pub fn pack(files: &[Packed], seconds: u64) -> io::Result<Vec<u8>> {
     let mut archive = tar::Builder::new(BzEncoder::new(Vec::new(), Compression::best()));
     for file in files {
@@ -46,7 +47,7 @@ pub fn pack(files: &[Packed], seconds: u64) -> io::Result<Vec<u8>> {
     packed.finish()
 }
 
-/// Unpacks the plain files of an archive; links and devices in it are left where they are.
+/// Extracts the regular files of an archive into memory. Links and devices are skipped.
 pub fn unpack(packed: &[u8]) -> io::Result<Files> {
     let mut files = Files::new();
     let mut archive = tar::Archive::new(MultiBzDecoder::new(packed).take(UNPACKED_MAX));

@@ -1,14 +1,14 @@
-//! The terminal that a state is shown on again and again.
+//! Terminal output and keyboard input for continuously refreshed status displays.
 
 use std::io::IsTerminal as _;
 use std::time::Duration;
 
 use rustix::termios::{self, LocalModes, OptionalActions, Termios};
 
-/// What a terminal is taken for that does not tell its size.
+/// The size assumed for a terminal that does not report one.
 const USUAL_SIZE: (usize, usize) = (80, 24);
 
-/// Returns how many columns and lines there are; none where standard output is no terminal.
+/// Returns the terminal's columns and rows, or `None` if stdout is not a terminal.
 pub fn size() -> Option<(usize, usize)> {
     let stdout = std::io::stdout();
     if !stdout.is_terminal() {
@@ -19,8 +19,10 @@ pub fn size() -> Option<(usize, usize)> {
     Some(size.map_or(USUAL_SIZE, |size| (size.ws_col.into(), size.ws_row.into())))
 }
 
-/// Returns as much of a text as fits, without a newline at its end, which would scroll the screen.
-/// Long lines break between words. What is missing is counted in the last line.
+/// Wraps and truncates text to fit the screen.
+///
+/// If lines are omitted, the last row gives their number. The result has no final newline, which
+/// would scroll the screen.
 pub fn fit(text: &str, (columns, rows): (usize, usize)) -> String {
     let mut lines: Vec<String> =
         text.trim_end().lines().flat_map(|line| wrap(&without_tabs(line), columns)).collect();
@@ -33,7 +35,7 @@ pub fn fit(text: &str, (columns, rows): (usize, usize)) -> String {
     lines.join("\n")
 }
 
-/// Breaks the lines that are longer than the terminal is wide, between words.
+/// Wraps lines at word boundaries to fit into `columns`.
 pub fn folded(text: &str, columns: usize) -> String {
     let mut out = String::new();
     for line in text.lines() {
@@ -59,7 +61,7 @@ fn without_tabs(line: &str) -> String {
     out
 }
 
-/// Breaks a line between words; what follows stands a little further in.
+/// Wraps one line at word boundaries and indents the continuation lines.
 fn wrap(line: &str, columns: usize) -> Vec<String> {
     let indent = line.len() - line.trim_start().len() + 2;
     let indent = " ".repeat(if indent <= columns / 2 { indent } else { 0 });
@@ -77,25 +79,26 @@ fn wrap(line: &str, columns: usize) -> Vec<String> {
     lines
 }
 
-/// A keyboard that gives each key at once and does not show it; as it was before when this goes.
+/// Unbuffered keyboard input without echo. Dropping the value restores the terminal settings.
 #[derive(Debug)]
 pub struct Keys {
     before: Termios,
 }
 
 impl Keys {
-    /// Takes over the keyboard; none where standard input is no terminal.
+    /// Switches the terminal to unbuffered input. Returns `None` if stdin is not a terminal.
     pub fn open() -> Option<Self> {
         let stdin = std::io::stdin();
         let before = termios::tcgetattr(&stdin).ok()?;
         let mut modes = before.clone();
-        // Ctrl-C comes as a key, too, so that the terminal is never left as it is now
+        // Deliver Ctrl-C as a key, not as a signal, so that the terminal settings are always
+        // restored.
         modes.local_modes -= LocalModes::ICANON | LocalModes::ECHO | LocalModes::ISIG;
         termios::tcsetattr(&stdin, OptionalActions::Now, &modes).ok()?;
         Some(Self { before })
     }
 
-    /// Waits for a key; none when there was no key for so long. A closed keyboard is Ctrl-C.
+    /// Waits for a key press. Returns `None` on timeout, and Ctrl-C if stdin is closed.
     pub fn wait(&self, patience: Duration) -> Option<char> {
         const CTRL_C: char = '\u{3}';
         let stdin = std::io::stdin();
@@ -108,7 +111,7 @@ impl Keys {
             return None;
         }
         let mut key = [0];
-        // what the standard library reads ahead would wait there until the next key
+        // Bypass the buffer of `Stdin`, because `poll` would not see buffered keys.
         match rustix::io::read(&stdin, &mut key) {
             Ok(1) => Some(key[0].into()),
             _ => Some(CTRL_C),
@@ -118,7 +121,7 @@ impl Keys {
 
 impl Drop for Keys {
     fn drop(&mut self) {
-        // a terminal that is gone needs nothing back
+        // This fails only if the terminal is gone.
         let _gone = termios::tcsetattr(std::io::stdin(), OptionalActions::Now, &self.before);
     }
 }

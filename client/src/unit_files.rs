@@ -1,10 +1,10 @@
-//! Units of systemd, by their files: so they are found also where systemd does not run.
+//! Finds systemd units by their files, which also works if systemd is not running.
 
 use std::path::Path;
 
 use agents::systemd::unit_name;
 
-/// Where systemd looks for units, the place that counts most first (`systemd.unit(5)`).
+/// The unit search path, highest precedence first. See `systemd.unit(5)`.
 const DIRECTORIES: [&str; 11] = [
     "etc/systemd/system.control",
     "run/systemd/system.control",
@@ -15,12 +15,12 @@ const DIRECTORIES: [&str; 11] = [
     "run/systemd/generator",
     "usr/local/lib/systemd/system",
     "usr/lib/systemd/system",
-    // the same as the one before, unless the distribution is an old one
+    // Except on old distributions, this is the same directory as the previous one.
     "lib/systemd/system",
     "run/systemd/generator.late",
 ];
 
-/// Lists the services below a root, without `.service`.
+/// Lists the services under `root`, without the `.service` suffix.
 pub(crate) fn services(root: &Path) -> Vec<String> {
     let mut found: Vec<String> = DIRECTORIES
         .iter()
@@ -35,7 +35,7 @@ pub(crate) fn services(root: &Path) -> Vec<String> {
     found
 }
 
-/// Says why a unit cannot be started, if it has no file below a root that allows it.
+/// Checks that a unit has a file under `root` and is not masked.
 pub(crate) fn check(root: &Path, name: &str) -> Result<(), String> {
     let unit = unit_name(name);
     if name.contains('/') {
@@ -45,7 +45,7 @@ pub(crate) fn check(root: &Path, name: &str) -> Result<(), String> {
         let mut places = DIRECTORIES.iter().map(|directory| root.join(directory).join(file));
         places.find(|path| path.symlink_metadata().is_ok())
     };
-    // `web@one.service` is an instance of `web@.service`, unless it has a file of its own
+    // `web@one.service` uses the template `web@.service` unless it has its own file.
     let template = unit.split_once('@').and_then(|(name, rest)| {
         let (_, kind) = rest.rsplit_once('.')?;
         Some(format!("{name}@.{kind}"))
@@ -60,7 +60,7 @@ pub(crate) fn check(root: &Path, name: &str) -> Result<(), String> {
     }
 }
 
-/// Tells whether a file only says that there is no such unit.
+/// Returns `true` if the file masks a unit, by being empty or a link to `/dev/null`.
 fn is_mask(file: &Path) -> bool {
     std::fs::canonicalize(file).is_ok_and(|target| target == Path::new("/dev/null"))
         || std::fs::metadata(file).is_ok_and(|metadata| metadata.len() == 0)

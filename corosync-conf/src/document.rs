@@ -1,55 +1,54 @@
-//! The text of corosync.conf as a tree of sections and settings, with order and comments kept.
+//! A syntax tree for `corosync.conf` that preserves order and comments.
 
 use std::fmt;
 
 use super::problem::{ConfError, Problem};
 use super::text;
 
-/// The sections that may stand in a file several times and are one all the same.
+/// The top-level sections whose repeated occurrences are merged into one.
 const MERGED: [&str; 5] = ["totem", "nodelist", "quorum", "logging", "system"];
 
-/// Sections inside sections, at most; corosync's own files have three.
+/// The maximum nesting depth of sections. Real files use three levels.
 const DEPTH_MAX: usize = 16;
 
-/// A whole file.
+/// A parsed `corosync.conf`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Document {
-    /// What stands at the top: sections, as a rule.
+    /// The unnamed section that holds the top-level items.
     pub root: Section,
 }
 
-/// `name { … }`, or the whole file (then without a name).
+/// A `name { … }` block, or the unnamed root of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Section {
-    /// Its name: `totem`, `node` …
+    /// The section name, such as `totem` or `node`.
     pub name: String,
-    /// Line of its opening brace; 0 when it was made by a program.
+    /// The line of the opening brace, or 0 if the section was not parsed from a file.
     pub line: u32,
-    /// What stands in it, in order.
+    /// The contents, in file order.
     pub items: Vec<Item>,
 }
 
-/// One line or section of the file.
+/// An entry in a section.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Item {
-    /// `key: value`.
+    /// A `key: value` line.
     Setting(Setting),
-    /// `name { … }`.
+    /// A nested `name { … }` block.
     Section(Section),
-    /// A line that begins with `#`, as it stands.
+    /// A comment line, including its `#`.
     Comment(String),
     /// One or more empty lines.
     Blank,
 }
 
-/// `key: value`.
+/// A `key: value` line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {
-    /// Left of the colon.
     pub key: String,
-    /// Right of it, without the spaces around.
+    /// The value, without surrounding white space.
     pub value: String,
-    /// Its line; 0 when it was made by a program.
+    /// The line number, or 0 if the setting was not parsed from a file.
     pub line: u32,
 }
 
@@ -60,9 +59,9 @@ impl Setting {
 }
 
 impl Document {
-    /// Parses the text or the bytes of a file; `file` is its name in messages.
+    /// Parses a `corosync.conf`. `file` is the name used in error messages.
     ///
-    /// Sections and keys are found whatever their letter case, and are written as they stood.
+    /// Section names and keys are matched case-insensitively and keep their original spelling.
     pub fn parse(text: impl AsRef<[u8]>, file: &str) -> Result<Self, ConfError> {
         let text = text::decode(text.as_ref(), file)?;
         let refuse = |line: u32, text: String| ConfError {
@@ -131,7 +130,7 @@ impl Document {
         let root = open.swap_remove(0);
         match open.last() {
             Some(_) => {
-                // `swap_remove` moved the innermost one to the front; it is the one to name.
+                // `swap_remove` moved the innermost unclosed section to index 0.
                 let section = &open[0];
                 let swallowed = section.settings().find(|setting| setting.value.ends_with('}'));
                 Err(match swallowed {
@@ -153,26 +152,26 @@ impl Document {
         }
     }
 
-    /// Returns the first section of this name at the top.
+    /// Returns the first top-level section with this name.
     pub fn section(&self, name: &str) -> Option<&Section> {
         self.root.sections(name).next()
     }
 
-    /// Returns the first section of this name at the top, made at the end if there is none.
+    /// Returns the first top-level section with this name. Appends one if none exists.
     pub fn section_mut(&mut self, name: &str) -> &mut Section {
         self.root.section_mut(name)
     }
 }
 
 impl fmt::Display for Document {
-    /// Writes the file as pcs lays it out: four spaces a level, an empty line around sections.
+    /// Formats the file as pcs does, with four-space indentation and blank lines around sections.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.root.write_items(f, 0)
     }
 }
 
 impl Section {
-    /// Makes an empty section.
+    /// Creates an empty section.
     pub fn new(name: impl Into<String>) -> Self {
         Self { name: name.into(), line: 0, items: Vec::new() }
     }
@@ -181,7 +180,7 @@ impl Section {
         self.name.eq_ignore_ascii_case(name)
     }
 
-    /// Puts what stands in several sections of one name into the first of them.
+    /// Merges each repeated section listed in `MERGED` into its first occurrence.
     fn merged(self) -> Self {
         let mut whole = Self { items: Vec::with_capacity(self.items.len()), ..self };
         for item in self.items {
@@ -221,7 +220,7 @@ impl Section {
         self.all_sections().filter(move |section| section.is_called(name))
     }
 
-    /// Returns the sections of this name in order, to be changed.
+    /// Returns mutable references to the sections with this name, in order.
     pub fn sections_mut(&mut self, name: &str) -> impl Iterator<Item = &mut Section> {
         self.items.iter_mut().filter_map(move |item| match item {
             Item::Section(section) if section.is_called(name) => Some(section),
@@ -229,7 +228,7 @@ impl Section {
         })
     }
 
-    /// Returns the first section of this name, made at the end if there is none.
+    /// Returns the first section with this name. Appends one if none exists.
     pub fn section_mut(&mut self, name: &str) -> &mut Section {
         let found = self
             .items
@@ -252,7 +251,7 @@ impl Section {
         self.items.push(Item::Section(section));
     }
 
-    /// Drops the sections that `unwanted` picks and returns how many there were.
+    /// Removes the sections with this name that match `unwanted`, and returns their number.
     pub fn remove_sections(
         &mut self,
         name: &str,
@@ -266,17 +265,18 @@ impl Section {
         before - self.items.len()
     }
 
-    /// Returns the setting of this name that counts: the last one.
+    /// Returns the effective setting for `key`, which is the last one.
     pub fn setting(&self, key: &str) -> Option<&Setting> {
         self.settings().filter(|setting| setting.is_called(key)).last()
     }
 
-    /// Returns the value of this name that counts: the last one's.
+    /// Returns the value of the last setting for `key`.
     pub fn get(&self, key: &str) -> Option<&str> {
         self.setting(key).map(|setting| setting.value.as_str())
     }
 
-    /// Gives a key one value: in its old place, else after the last setting.
+    /// Replaces all settings for `key` with one value. An existing key keeps its position, and a
+    /// new key is added after the last setting.
     pub fn set(&mut self, key: &str, value: impl Into<String>) {
         let new = Item::Setting(Setting { key: key.to_owned(), value: value.into(), line: 0 });
         let is_it = |item: &Item| matches!(item, Item::Setting(setting) if setting.is_called(key));
@@ -293,22 +293,22 @@ impl Section {
         }
     }
 
-    /// Drops every setting of this name and tells whether there was one.
+    /// Removes all settings for `key`. Returns `true` if there were any.
     pub fn remove(&mut self, key: &str) -> bool {
         let before = self.items.len();
         self.items.retain(|item| !matches!(item, Item::Setting(setting) if setting.is_called(key)));
         before != self.items.len()
     }
 
-    /// Tells whether nothing but comments and empty lines is left.
+    /// Returns `true` if the section contains only comments and blank lines.
     pub fn is_empty(&self) -> bool {
         self.items.iter().all(|item| matches!(item, Item::Comment(_) | Item::Blank))
     }
 
-    /// Counts the comments at the beginning, which stay above a first setting.
+    /// Returns the number of leading comments that must stay above a newly inserted first setting.
     fn heading_len(&self) -> usize {
         let end = self.items.iter().position(|item| !matches!(item, Item::Comment(_)));
-        // Comments right above a section belong to it.
+        // Comments directly above a subsection belong to that subsection.
         match end {
             Some(end) if matches!(self.items[end], Item::Section(_)) => 0,
             Some(end) => end,
@@ -318,7 +318,7 @@ impl Section {
 
     fn write_items(&self, f: &mut fmt::Formatter<'_>, depth: usize) -> fmt::Result {
         let indent = "    ".repeat(depth);
-        // An empty line is due; it is written only when something follows.
+        // A pending blank line is written only if another item follows.
         let mut blank_due = false;
         let mut first = true;
         for (index, item) in self.items.iter().enumerate() {
@@ -362,7 +362,7 @@ impl Section {
         index > 0 && matches!(self.items[index - 1], Item::Comment(_))
     }
 
-    /// Tells whether nothing but comments stands between this item and a section.
+    /// Returns `true` if only comments lie between this item and the next section.
     fn section_just_after(&self, index: usize) -> bool {
         let next = self.items[index..].iter().find(|item| !matches!(item, Item::Comment(_)));
         matches!(next, Some(Item::Section(_)))

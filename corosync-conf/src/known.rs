@@ -1,30 +1,30 @@
-//! The keys corosync.conf(5) and votequorum(5) know, and what values they take.
+//! Validates keys and values against corosync.conf(5) and votequorum(5).
 
 use super::document::{Section, Setting};
 use super::problem::Problem;
 use super::settings::NODES_MAX;
 
-/// What a value must look like.
+/// The values that a key accepts.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Kind {
-    /// Anything.
+    /// Any text.
     Text,
-    /// Anything, since the key has no effect here: heartbeats have no token that travels, no
-    /// messages to repeat, no multicast. Whoever moves over keeps the line.
+    /// Any value, because Systole ignores the key. Such keys, for example those that tune the totem
+    /// protocol, are accepted so that existing files keep working.
     Idle,
-    /// A whole number between the two, both included.
+    /// An integer in the given inclusive range.
     Number(u64, u64),
     /// `yes` or `no`, `on` or `off`.
     YesNo,
     /// `1` or `0`.
     Flag,
-    /// One of these words.
+    /// One of the given keywords.
     OneOf(&'static [&'static str]),
 }
 
 const U32: Kind = Kind::Number(0, u32::MAX as u64);
 
-/// So many that those of all nodes together can be counted.
+/// The valid votes per node, limited so that the sum over all nodes fits in a `u32`.
 const VOTES: Kind = Kind::Number(0, u32::MAX as u64 / NODES_MAX as u64);
 
 const TOTEM: &[(&str, Kind)] = &[
@@ -145,10 +145,10 @@ const SYSTEM: &[(&str, Kind)] = &[
     ("state_dir", Kind::Idle),
 ];
 
-/// Opened the files of corosync 1, and has meant nothing since.
+/// A top-level key from corosync 1 that no longer has any effect.
 const LEFTOVER: &str = "compatibility";
 
-/// The sections that may stand at the top.
+/// The valid top-level sections.
 const TOP: &[&str] = &[
     "totem",
     "nodelist",
@@ -165,8 +165,8 @@ const TOP: &[&str] = &[
     "qb",
 ];
 
-/// Checks the whole file against what is known; unknown words are kept unless they look like a
-/// slip of the pen.
+/// Validates all sections and keys. An unknown name is an error if it looks like a typo, and a
+/// warning otherwise.
 pub(super) fn check(root: &Section, problems: &mut Vec<Problem>) {
     for setting in root.settings() {
         if setting.key.eq_ignore_ascii_case(LEFTOVER) {
@@ -195,7 +195,7 @@ pub(super) fn check(root: &Section, problems: &mut Vec<Problem>) {
                 check_settings(section, &[], problems);
                 check_children(section, &[("node", NODE)], problems);
             }
-            // The device section is free: its model decides what it may hold.
+            // The `device` subsection is not checked, because its keys depend on the device model.
             "quorum" => check_settings(section, QUORUM, problems),
             "logging" => {
                 check_settings(section, LOGGING, problems);
@@ -251,7 +251,7 @@ fn check_settings(
                 &setting.key,
                 &format!("section '{}'", section.name),
                 setting.line,
-                // a slip in a key that has no effect does no harm
+                // A typo in an ignored key is harmless.
                 keys.iter().filter(|(_, kind)| !matches!(kind, Kind::Idle)).map(|(key, _)| *key),
                 problems,
             ),
@@ -259,7 +259,7 @@ fn check_settings(
     }
 }
 
-/// Reports an unknown word: refused when a known one is near, else kept.
+/// Reports an unknown name, as an error if it resembles a known name and as a warning otherwise.
 fn unknown(
     what: &str,
     word: &str,

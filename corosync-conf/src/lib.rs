@@ -1,7 +1,8 @@
-//! corosync.conf: an editable tree that keeps order, comments and unknown keys, and a typed view.
+//! Parses, edits and validates `corosync.conf`.
 //!
-//! [`Document`] is the text as a tree: parse, edit, write. [`Conf`] is what it means, checked:
-//! [`load`] gives both or says, with file, line and remedy, what is wrong.
+//! [`Document`] is an editable syntax tree that preserves order, comments and unknown keys.
+//! [`Conf`] holds the validated settings. [`load`] returns both, or errors with file, line and
+//! remedy.
 
 mod document;
 mod known;

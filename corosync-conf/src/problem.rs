@@ -1,24 +1,23 @@
-//! What is wrong with a corosync.conf, where, and what to do about it.
+//! Errors and warnings about a `corosync.conf`.
 
 use std::fmt;
 
-/// Whether the file can be used all the same.
+/// The severity of a problem.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// The file is used; somebody should look.
+    /// The file is still accepted.
     Warning,
-    /// The file is refused.
+    /// The file is rejected.
     Error,
 }
 
-/// One thing that is wrong.
+/// An error or warning about a `corosync.conf`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// Whether the file can be used all the same.
     pub severity: Severity,
-    /// Line of the file, where one line is to blame.
+    /// The line number, if the problem concerns a single line.
     pub line: Option<u32>,
-    /// One sentence that names the thing and the way out.
+    /// A one-sentence description, including the remedy.
     pub text: String,
 }
 
@@ -31,7 +30,7 @@ impl Problem {
         Self { severity: Severity::Warning, line: line.into(), text: text.into() }
     }
 
-    /// Returns the sentence with its place: `FILE:LINE: text`.
+    /// Formats the problem as `FILE:LINE: text`.
     pub fn in_file(&self, file: &str) -> String {
         match self.line {
             Some(line) => format!("{file}:{line}: {}", self.text),
@@ -40,12 +39,12 @@ impl Problem {
     }
 }
 
-/// A corosync.conf that cannot be used.
+/// The error for an invalid `corosync.conf`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfError {
-    /// Name of the file as the user knows it.
+    /// The file name used in messages.
     pub file: String,
-    /// All that is wrong with it; at least one is an error.
+    /// All problems in the file. At least one is an error.
     pub problems: Vec<Problem>,
 }
 

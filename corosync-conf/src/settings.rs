@@ -1,4 +1,4 @@
-//! What a corosync.conf means: checked values with their defaults.
+//! The validated settings of a `corosync.conf`, with their defaults.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -10,38 +10,40 @@ use super::known;
 use super::problem::{ConfError, Problem, Severity};
 use super::token::{ShortToken, TOKEN_MS_MIN, TOKEN_MS_SAFE};
 
-/// Nodes a cluster may have: one heartbeat names them all. corosync's knet ends there, too.
+/// The maximum number of nodes. Every heartbeat lists all nodes, and corosync's knet has the same
+/// limit.
 pub const NODES_MAX: usize = 32;
 
-/// Links a node may have, as with corosync's knet.
+/// The maximum number of links per node, as in corosync's knet.
 pub const LINKS_MAX: u8 = 8;
 
-/// UDP port of the first link when no `mcastport` is given; link N uses this plus N, as knet does.
+/// The default UDP port of link 0. As in knet, link N defaults to this port plus N.
 pub const MCAST_PORT_DEFAULT: u16 = 5405;
 
-/// corosync's `last_man_standing_window` in milliseconds.
+/// The default `last_man_standing_window` in milliseconds.
 const LAST_MAN_STANDING_WINDOW_MS: u64 = 10_000;
 
-/// A checked corosync.conf.
+/// A validated `corosync.conf`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conf {
-    /// Name of the file in messages.
+    /// The file name used in messages.
     pub file: String,
-    /// Section totem.
+    /// The `totem` section.
     pub totem: TotemSettings,
-    /// Section nodelist, in order of node number.
+    /// The nodes of the `nodelist` section, by ID.
     pub nodes: BTreeMap<NodeId, NodeEntry>,
-    /// Section quorum.
+    /// The `quorum` section.
     pub quorum: QuorumSettings,
-    /// Section logging.
+    /// The `logging` section.
     pub logging: LogSettings,
-    /// What somebody should look at though the file is used.
+    /// The non-fatal problems found in the file.
     pub warnings: Vec<Problem>,
-    /// The file itself, to edit and write again.
+    /// The syntax tree, for editing and rewriting the file.
     pub document: Document,
 }
 
-/// How packets travel. All three are sealed unicast UDP here; the names are kept for the tools.
+/// The `transport` setting. Systole uses encrypted unicast UDP for all variants, and keeps the
+/// names for compatibility with tools.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Transport {
     /// Up to eight links.
@@ -49,12 +51,12 @@ pub enum Transport {
     Knet,
     /// One link.
     Udpu,
-    /// One link; corosync would use multicast.
+    /// One link. corosync would use multicast.
     Udp,
 }
 
 impl Transport {
-    /// Returns the word in corosync.conf.
+    /// Returns the keyword used in `corosync.conf`.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Knet => "knet",
@@ -64,7 +66,7 @@ impl Transport {
     }
 }
 
-/// Which links carry data; heartbeats take all of them.
+/// The policy for choosing the links that carry data. Heartbeats always use all links.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LinkMode {
     /// The best live link.
@@ -72,143 +74,125 @@ pub enum LinkMode {
     Passive,
     /// All live links.
     Active,
-    /// One after another.
+    /// The links in rotation.
     RoundRobin,
 }
 
-/// Which addresses of a host name to take.
+/// The address family to use when resolving host names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IpVersion {
     /// Only IPv4.
     V4,
     /// Only IPv6.
     V6,
-    /// IPv4, else IPv6.
+    /// IPv4, with IPv6 as the fallback.
     V4ThenV6,
-    /// IPv6, else IPv4.
+    /// IPv6, with IPv4 as the fallback.
     V6ThenV4,
 }
 
-/// Section totem.
+/// The settings of the `totem` section.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TotemSettings {
-    /// `cluster_name`.
     pub cluster_name: Option<String>,
-    /// `cluster_uuid`.
     pub cluster_uuid: Option<String>,
-    /// `config_version`.
     pub config_version: u64,
-    /// `transport`.
     pub transport: Transport,
-    /// `token` in milliseconds, if given.
+    /// The `token` timeout in milliseconds, if set.
     pub token_ms: Option<u64>,
-    /// `token_coefficient` in milliseconds, if given.
+    /// The `token_coefficient` in milliseconds, if set.
     pub token_coefficient_ms: Option<u64>,
-    /// `consensus` in milliseconds, if given.
+    /// The `consensus` timeout in milliseconds, if set.
     pub consensus_ms: Option<u64>,
-    /// `link_mode`.
     pub link_mode: LinkMode,
-    /// `ip_version`.
     pub ip_version: IpVersion,
-    /// `crypto_cipher`, if given.
     pub crypto_cipher: Option<String>,
-    /// `crypto_hash`, if given.
     pub crypto_hash: Option<String>,
-    /// `keyfile`, if given: where the cluster's key is.
+    /// The path of the cluster's key file, if set.
     pub keyfile: Option<String>,
-    /// `key`, if given: the cluster's key itself; `keyfile` wins.
+    /// The cluster key, if given inline. `keyfile` takes precedence.
     pub key: Option<String>,
     /// The interface sections by link number.
     pub interfaces: BTreeMap<u8, Interface>,
 }
 
-/// Section interface of totem.
+/// An `interface` subsection of `totem`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Interface {
-    /// `mcastport`, if given.
+    /// The `mcastport` setting.
     pub port: Option<u16>,
-    /// `knet_link_priority`.
+    /// The `knet_link_priority` setting.
     pub priority: u8,
-    /// `bindnetaddr`, if given.
+    /// The `bindnetaddr` setting.
     pub bind_net: Option<String>,
-    /// Its line.
+    /// The line on which the section starts.
     pub line: u32,
 }
 
-/// Section node of nodelist.
+/// A `node` subsection of `nodelist`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeEntry {
-    /// `nodeid`.
     pub id: NodeId,
-    /// `name`, else `ring0_addr`.
+    /// The `name` setting, which defaults to `ring0_addr`.
     pub name: NodeName,
-    /// The file gives it a name; one that has an address only calls itself by its host name.
+    /// `true` if the file gives the node a name. A node with only an IP address uses its host name.
     pub named: bool,
-    /// `ringN_addr` by link number: addresses or host names.
+    /// The `ringN_addr` addresses or host names, by link number.
     pub addresses: BTreeMap<u8, String>,
-    /// `quorum_votes`.
+    /// The `quorum_votes` setting.
     pub votes: u32,
-    /// Its line.
+    /// The line on which the section starts.
     pub line: u32,
 }
 
-/// `auto_tie_breaker_node`.
+/// The `auto_tie_breaker_node` setting, which decides which half of an even split keeps quorum.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum TieBreaker {
-    /// The half with the lowest node goes on.
+    /// The half with the lowest node ID wins.
     #[default]
     Lowest,
-    /// The half with the highest node goes on.
+    /// The half with the highest node ID wins.
     Highest,
-    /// The half with the first of these that was in before the split.
+    /// The half that contains the first listed node wins. Nodes that were not members before the
+    /// split are skipped.
     Listed(Vec<NodeId>),
 }
 
-/// Section quorum.
+/// The settings of the `quorum` section.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QuorumSettings {
-    /// `expected_votes`, if given.
     pub expected_votes: Option<u32>,
-    /// `two_node`.
     pub two_node: bool,
-    /// `wait_for_all`, if given.
     pub wait_for_all: Option<bool>,
-    /// `last_man_standing`.
     pub last_man_standing: bool,
-    /// `last_man_standing_window` in milliseconds.
     pub last_man_standing_window_ms: u64,
-    /// `auto_tie_breaker` with its node.
+    /// The tie breaker, or `None` if `auto_tie_breaker` is off.
     pub auto_tie_breaker: Option<TieBreaker>,
-    /// `allow_downscale`.
     pub allow_downscale: bool,
-    /// Model of the device section, if there is one.
+    /// The `model` of the quorum device, if one is configured.
     pub device_model: Option<String>,
 }
 
-/// Section logging.
+/// The settings of the `logging` section.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogSettings {
-    /// `to_logfile`.
     pub to_logfile: bool,
-    /// `logfile`.
     pub logfile: Option<String>,
-    /// `to_syslog`.
     pub to_syslog: bool,
-    /// `to_stderr`.
     pub to_stderr: bool,
-    /// `timestamp` is not off.
+    /// `true` unless `timestamp` is off.
     pub timestamp: bool,
-    /// `debug` is on or trace.
+    /// `true` if `debug` is `on` or `trace`.
     pub debug: bool,
 }
 
-/// Parses and checks the text or the bytes of a corosync.conf; `file` is its name in messages.
+/// Parses and validates a `corosync.conf`. `file` is the name used in messages.
 pub fn load(text: impl AsRef<[u8]>, file: &str) -> Result<Conf, ConfError> {
     Conf::from_document(Document::parse(text, file)?, file)
 }
 
 impl Conf {
-    /// Checks a file that was parsed or made.
+    /// Validates a syntax tree and extracts its settings.
     pub fn from_document(document: Document, file: &str) -> Result<Self, ConfError> {
         let mut problems = Vec::new();
         known::check(&document.root, &mut problems);
@@ -224,11 +208,11 @@ impl Conf {
         Ok(Self { file, totem, nodes, quorum, logging, warnings: problems, document })
     }
 
-    /// Returns the token that holds: the file's with its coefficient, else `default_ms` as it is.
-    /// A token that cannot work is replaced by a safe one.
+    /// Returns the effective token timeout in milliseconds.
     ///
-    /// The coefficient is corosync's way to make room for a token that travels; heartbeats need
-    /// none, so it counts only where the file asks for it.
+    /// `default_ms` applies if the file sets no token, and an unusably short token is replaced by a
+    /// safe one. `token_coefficient` is added only if the file sets it, because Systole has no
+    /// circulating token that needs more time per node.
     pub fn token_ms(&self, default_ms: u64) -> u64 {
         let base = self.totem.token_ms.unwrap_or(default_ms);
         let base = if base < TOKEN_MS_MIN { TOKEN_MS_SAFE } else { base };
@@ -236,13 +220,13 @@ impl Conf {
         base + self.totem.token_coefficient_ms.unwrap_or(0).saturating_mul(beyond_two)
     }
 
-    /// Returns the port of a link, UDP and TCP.
+    /// Returns the port that a link uses for both UDP and TCP.
     pub fn port(&self, link: u8) -> u16 {
         let interface = self.totem.interfaces.get(&link);
         interface.and_then(|i| i.port).unwrap_or(MCAST_PORT_DEFAULT + u16::from(link))
     }
 
-    /// Returns the links any node has an address on.
+    /// Returns the numbers of the links on which at least one node has an address.
     pub fn links(&self) -> Vec<u8> {
         let mut links: Vec<u8> =
             self.nodes.values().flat_map(|node| node.addresses.keys().copied()).collect();
@@ -256,9 +240,11 @@ impl Conf {
         self.nodes.values().find(|node| node.name.as_str() == name)
     }
 
-    /// Finds the node this machine is, by the rules of corosync.conf(5): the host name, that without
-    /// the last parts of its domain, a long form of its first part, else one of this machine's
-    /// addresses. `resolve` looks up the addresses of a name.
+    /// Finds the local node by the rules of corosync.conf(5).
+    ///
+    /// It tries the host name, then the host name with trailing domain parts removed, then any name
+    /// with the same first label, and finally the `local` addresses. `resolve` looks up the
+    /// addresses of a name.
     pub fn local_node(
         &self,
         host_name: &str,
@@ -270,7 +256,7 @@ impl Conf {
                 test(node.name.as_str()) || node.addresses.get(&0).is_some_and(|name| test(name))
             })
         };
-        // a.b.c, a.b, a
+        // For `a.b.c`, this yields `a.b.c`, `a.b` and `a`.
         let mut shorter =
             std::iter::successors(Some(host_name), |name| Some(name.rsplit_once('.')?.0));
         let host_short = host_name.split('.').next().unwrap_or_default();
@@ -287,14 +273,14 @@ impl Conf {
             .or_else(|| self.nodes.values().find(|node| node.addresses.values().any(is_here)))
     }
 
-    /// Returns the lowest number no node has.
+    /// Returns the lowest unused node ID.
     pub fn free_node_id(&self) -> NodeId {
         let taken = |id: &u32| self.nodes.contains_key(&NodeId(*id));
         NodeId((1..=u32::MAX).find(|id| !taken(id)).unwrap_or(u32::MAX))
     }
 
-    /// Returns a number that differs when what the nodes must agree on differs: who they are,
-    /// where, how they vote. FNV-1a, so that all builds agree.
+    /// Returns a hash of the settings that all nodes must agree on: cluster name, nodes, addresses
+    /// and quorum options. It uses FNV-1a, so the result is the same in every build.
     pub fn digest(&self) -> u64 {
         let quorum = &self.quorum;
         let mut text = format!(
@@ -323,7 +309,7 @@ fn section<'a>(document: &'a Document, name: &str) -> Option<&'a Section> {
     document.section(name)
 }
 
-/// Reads a number that [`known::check`] has already judged.
+/// Parses a number that [`known::check`] has already validated.
 fn number<T: std::str::FromStr>(section: Option<&Section>, key: &str) -> Option<T> {
     section?.get(key)?.parse().ok()
 }
@@ -332,7 +318,7 @@ fn word(section: Option<&Section>, key: &str) -> Option<String> {
     section?.get(key).map(str::to_owned)
 }
 
-/// Reads one of a few known words, in whatever letter case it stands.
+/// Returns a keyword setting in lower case.
 fn choice(section: Option<&Section>, key: &str) -> Option<String> {
     section?.get(key).map(str::to_ascii_lowercase)
 }
@@ -358,7 +344,7 @@ fn read_totem(document: &Document, problems: &mut Vec<Problem>) -> TotemSettings
         Some("udp") => Transport::Udp,
         _ => Transport::Knet,
     };
-    // corosync takes 0 for "not given"
+    // corosync treats 0 as unset.
     let token_ms = number(totem, "token").filter(|ms| *ms != 0);
     let token_line = totem.and_then(|totem| totem.setting("token")).map(|token| token.line);
     if let Some(token @ ShortToken::Unusable(_)) = token_ms.and_then(ShortToken::of) {
@@ -505,13 +491,13 @@ fn read_nodes(
     nodes
 }
 
-/// Returns the number that corosync gives a node without one where it may: its IPv4 address.
+/// Derives a node ID from an IPv4 address, as corosync does for a node without `nodeid`.
 fn id_of_address(address: &str, clear_high_bit: bool) -> Option<u32> {
     let bits = address.parse::<std::net::Ipv4Addr>().ok()?.to_bits();
     Some(if clear_high_bit { bits & (u32::MAX >> 1) } else { bits })
 }
 
-/// Reports numbers, names and addresses that two nodes share.
+/// Reports node IDs, names and addresses that two nodes share.
 fn clashes(node: &NodeEntry, others: &BTreeMap<NodeId, NodeEntry>, problems: &mut Vec<Problem>) {
     for other in others.values() {
         let what = if other.id == node.id {

@@ -1,17 +1,17 @@
-//! The bytes of a corosync.conf as text, whatever editor saved it.
+//! Decodes `corosync.conf` from the encodings and line endings that editors produce.
 
 use super::problem::{ConfError, Problem};
 
-/// Returns the text of a file in UTF-8 or UTF-16, with line feeds only.
+/// Decodes a UTF-8 or UTF-16 file and converts its line endings to LF.
 ///
-/// A comment may be in any encoding, since nothing depends on it; anything else that is not UTF-8
-/// could mean several texts and is refused with its line.
+/// Comments may use any encoding. Invalid UTF-8 elsewhere is an error, because its meaning is
+/// ambiguous.
 pub fn decode(bytes: &[u8], file: &str) -> Result<String, ConfError> {
     let text = match bytes {
         [0xef, 0xbb, 0xbf, rest @ ..] => utf8(rest),
         [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
         [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        // without a mark: the first character of a corosync.conf is one of ASCII
+        // Without a byte-order mark, detect UTF-16 from the first character, which is always ASCII.
         [first, 0, ..] if *first != 0 => utf16(bytes, u16::from_le_bytes),
         [0, second, ..] if *second != 0 => utf16(bytes, u16::from_be_bytes),
         _ => utf8(bytes),
@@ -38,7 +38,7 @@ fn utf8(bytes: &[u8]) -> Result<String, Problem> {
         match std::str::from_utf8(line) {
             Ok(line) => text.push_str(line),
             Err(_) if line.trim_ascii_start().starts_with(b"#") => {
-                // Latin-1, where every byte is a character
+                // Decode the comment as Latin-1, in which every byte is valid.
                 text.extend(line.iter().map(|byte| char::from(*byte)));
             }
             Err(error) => {

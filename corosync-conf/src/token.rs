@@ -1,25 +1,27 @@
-//! Limits of `totem.token`, the silence after which a node is lost.
+//! The limits of `totem.token`, the timeout after which a silent node is considered lost.
 
 use std::fmt;
 
-/// The shortest token that works, in milliseconds. An ordinary host can delay a thread or a packet for
-/// a large part of a shorter one.
+/// The shortest usable token timeout in milliseconds. Normal scheduling and network delays can take
+/// up much of a shorter timeout.
 pub const TOKEN_MS_MIN: u64 = 150;
 
-/// The shortest token that also works on a busy host, in milliseconds.
+/// The shortest token timeout that is also safe on a busy host, in milliseconds.
 pub const TOKEN_MS_SAFE: u64 = 1_000;
 
-/// A token below [`TOKEN_MS_SAFE`], with its length in milliseconds.
+/// A token timeout below [`TOKEN_MS_SAFE`], in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ShortToken {
-    /// Healthy nodes would lose each other. Commands refuse it, and the node daemon replaces it.
+    /// Healthy nodes would lose each other. Commands reject such a value, and the node daemon
+    /// replaces it.
     Unusable(u64),
-    /// It works only while hosts and network are quiet.
+    /// The timeout works only while the hosts and the network are lightly loaded.
     Risky(u64),
 }
 
 impl ShortToken {
-    /// Classifies a token. Returns `None` for a safe one, and for 0, which stands for the default.
+    /// Classifies a token timeout. Returns `None` for a safe value, and for 0, which selects the
+    /// default.
     pub fn of(ms: u64) -> Option<Self> {
         match ms {
             0 | TOKEN_MS_SAFE.. => None,

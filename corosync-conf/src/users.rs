@@ -1,8 +1,8 @@
-//! Files of `uidgid.d`: a user or a group who may talk to the cluster.
+//! Parses the files in `uidgid.d`, which grant a user or group access to the cluster.
 
 use super::Document;
 
-/// Reads one file; returns the user and the group it names, empty where it names none.
+/// Returns the user and group in a `uidgid` file. A missing value is returned as an empty string.
 pub fn admitted(text: &str) -> (String, String) {
     let Ok(document) = Document::parse(text, "uidgid") else { return Default::default() };
     let section = document.section("uidgid");

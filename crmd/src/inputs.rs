@@ -1,5 +1,5 @@
-//! Keeps every scheduler input on disk: three rings of `pe-input-N.bz2`, `pe-warn-N.bz2` and
-//! `pe-error-N.bz2`, which `crm_simulate` and Pacemaker's own tools replay.
+//! Stores scheduler inputs on disk in three rotating series: `pe-input-N.bz2`, `pe-warn-N.bz2` and
+//! `pe-error-N.bz2`. `crm_simulate` and Pacemaker's own tools can replay them.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,7 +19,7 @@ use model::WallTime;
 use crate::core::interface::Severity;
 use crate::core::options::Options;
 
-/// An input could not be kept or read.
+/// An error while saving or reading a scheduler input.
 #[derive(Debug, thiserror::Error)]
 #[error("failed to {doing} `{path}`")]
 pub struct InputError {
@@ -29,7 +29,7 @@ pub struct InputError {
     source: io::Error,
 }
 
-/// How many inputs of each series are kept; none = all, 0 = none of them.
+/// The number of inputs to keep in each series. `None` means unlimited, and 0 disables the series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SeriesLimits {
     /// `pe-input-series-max`.
@@ -47,11 +47,11 @@ impl Default for SeriesLimits {
 }
 
 impl SeriesLimits {
-    /// Reads the cluster's options.
+    /// Reads the limits from the cluster options.
     pub fn read(options: &Options) -> Self {
         let default = Self::default();
         let get = |name: &str, default| match options.properties.get(name) {
-            // any negative number means all of them
+            // A negative number means unlimited.
             Some(text) => match text.trim().parse::<i64>() {
                 Ok(number) => u64::try_from(number).ok(),
                 Err(_) => default,
@@ -66,28 +66,29 @@ impl SeriesLimits {
     }
 }
 
-/// The rings, in one directory (`/var/lib/pacemaker/pengine`).
+/// The saved scheduler inputs in one directory, normally `/var/lib/pacemaker/pengine`.
 #[derive(Clone, Debug)]
 pub struct Inputs {
     directory: PathBuf,
-    /// Per series the last input kept: a digest of its text without the time, and its file.
+    /// The digest and path of the last saved input of each series. The digest excludes the
+    /// execution date.
     last: BTreeMap<Severity, (u64, PathBuf)>,
 }
 
 impl Inputs {
-    /// Keeps inputs in a directory, which is made when the first one comes.
+    /// Creates a store for `directory`, which is created when the first input is saved.
     pub fn new(directory: impl Into<PathBuf>) -> Self {
         Self { directory: directory.into(), last: BTreeMap::new() }
     }
 
-    /// Keeps an input and returns its file; nothing if its options say to keep none of its series. An input that does
-    /// not differ from the last one of its series but by the time is not kept again.
+    /// Saves an input and returns its path, or `None` if its series is disabled. If the input
+    /// equals the last one of its series except for the time, returns the existing file.
     ///
-    /// To pack a large input is work for a good part of a second; `pause` is told after each piece
-    /// how long that took, and may wait.
+    /// Compressing a large input takes most of a second. After each chunk, `pause` is called with
+    /// the time spent and may sleep.
     ///
     /// # Errors
-    /// When the directory, the input or the counter cannot be written.
+    /// Returns an error if the directory, the input or the counter file cannot be written.
     pub fn save(
         &mut self,
         severity: Severity,
@@ -139,15 +140,16 @@ impl Inputs {
     }
 }
 
-/// Returns the number after the one last used, beginning again behind the end of the ring. A
-/// counter that is missing or damaged begins at 0.
+/// Returns the next file number of a series, wrapping around at `limit`. Returns 0 if the counter
+/// file is missing or corrupt.
 fn next_number(counter: &Path, limit: Option<u64>) -> u64 {
     let last = fs::read_to_string(counter).ok().and_then(|text| text.trim().parse::<u64>().ok());
     let next = last.map_or(0, |last| last.wrapping_add(1));
     if limit.is_some_and(|limit| next >= limit) { 0 } else { next }
 }
 
-/// What is packed in one go: a block of bzip2, which is sorted when it is full.
+/// The number of bytes compressed at a time. It equals one bzip2 block, which the encoder sorts
+/// when it is full.
 const PIECE: usize = 100_000;
 
 fn pack(text: &str, mut pause: impl FnMut(Duration)) -> io::Result<Vec<u8>> {
@@ -160,10 +162,10 @@ fn pack(text: &str, mut pause: impl FnMut(Duration)) -> io::Result<Vec<u8>> {
     encoder.finish()
 }
 
-/// Reads an input, packed or plain.
+/// Reads a compressed or uncompressed input.
 ///
 /// # Errors
-/// When the file cannot be read or unpacked.
+/// Returns an error if the file cannot be read or decompressed.
 pub fn read(path: &Path) -> Result<String, InputError> {
     let failed = |source| InputError { doing: "read", path: path.to_owned(), source };
     let bytes = fs::read(path).map_err(failed)?;

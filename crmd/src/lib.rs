@@ -1,7 +1,8 @@
-//! The controller: joins members, keeps the status section, has plans made and carries them out.
+//! The controller, which joins members, maintains the status section, and requests and executes
+//! plans.
 //!
-//! [`core`] decides; [`inputs`] is the shell that keeps every scheduler input on disk, and [`simulation`] carries a plan out on
-//! paper.
+//! [`core`] makes the decisions. [`inputs`] saves scheduler inputs to disk, and [`simulation`]
+//! simulates the execution of a plan.
 
 pub mod core;
 pub mod inputs;

@@ -1,4 +1,5 @@
-//! Executes a transition graph on paper: results go into the document's status section.
+//! Simulates the execution of a transition graph and writes the results to the status section of
+//! the CIB.
 
 mod histories;
 
@@ -13,7 +14,7 @@ use pengine::status::{ResourceKind, ResourceStatus, Status};
 
 use histories::Histories;
 
-/// A result to make up: `RESOURCE_TASK_INTERVAL@NODE=RC`.
+/// An operation result to inject, written as `RESOURCE_TASK_INTERVAL@NODE=RC`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Spec {
     pub resource: String,
@@ -24,7 +25,7 @@ pub struct Spec {
 }
 
 impl Spec {
-    /// Reads a specification.
+    /// Parses `RESOURCE_TASK_INTERVAL@NODE=RC`.
     pub fn parse(text: &str) -> Result<Self, String> {
         let refuse = || {
             format!(
@@ -50,25 +51,25 @@ impl Spec {
     }
 }
 
-/// Something that a simulation does.
+/// One step of a simulated transition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// An operation of a resource.
     Operation { resource: String, task: String, interval_ms: u64, node: String },
-    /// An action that only orders others.
+    /// A pseudo-action, which only orders other actions.
     Pseudo { task: String, node: Option<String> },
-    /// Something that the cluster itself does.
+    /// An action that the controller performs itself.
     Cluster { task: String, resource: Option<String>, node: String },
     /// A node is fenced.
     Fencing { node: String, how: String },
-    /// An operation was made to fail.
+    /// An injected failure of an operation.
     Pretended { action: u64, rc: i32 },
-    /// A node's attribute changes with that.
+    /// A change of a node attribute, caused by an injected failure.
     Attribute { name: String, value: String, node_id: String },
 }
 
 impl Step {
-    /// The line that tells of it.
+    /// Returns the output line for this step.
     pub fn text(&self) -> String {
         match self {
             Self::Operation { resource, task, interval_ms, node } => {
@@ -96,17 +97,17 @@ impl Step {
     }
 }
 
-/// What came of a simulated transition.
+/// The result of a simulated transition.
 #[derive(Debug)]
 pub struct Outcome {
-    /// What was done, in order.
+    /// The executed steps, in order.
     pub steps: Vec<Step>,
-    /// Whether nothing is left waiting for something that never comes; what waits for an operation
-    /// that was made to fail is given up.
+    /// `true` if no action is left waiting. After an injected failure, waiting actions are
+    /// abandoned and do not count.
     pub complete: bool,
 }
 
-/// What runs a resource.
+/// The class, provider and type of a resource agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Agent {
     class: String,
@@ -115,7 +116,7 @@ pub struct Agent {
 }
 
 impl Agent {
-    /// Reads `CLASS:PROVIDER:TYPE` or `CLASS:TYPE`.
+    /// Parses `CLASS:PROVIDER:TYPE` or `CLASS:TYPE`.
     fn of(text: &str) -> Option<Self> {
         let (class, rest) = text.split_once(':')?;
         let (provider, kind) = match rest.split_once(':') {
@@ -126,11 +127,11 @@ impl Agent {
     }
 }
 
-/// The resources by all names by which the scheduler knows them, their ids and those in their histories, also
-/// of what bundles and guests imply. What holds others has no agent.
+/// The agent of each resource, by resource id and by history id. Includes the implicit resources of
+/// bundles and guest nodes. Collective resources, such as groups, have no agent.
 pub type Known = BTreeMap<String, Option<Agent>>;
 
-/// Returns all resources of a cluster by their names.
+/// Returns the agents of all resources in a cluster, by resource name.
 pub fn known(status: &Status) -> Known {
     fn collect(resources: &[ResourceStatus], known: &mut Known) {
         for resource in resources {
@@ -149,15 +150,15 @@ pub fn known(status: &Status) -> Known {
     known
 }
 
-/// Executes a graph; `failures` say which operations don't go as planned, `known` how resources
-/// are called.
+/// Simulates a transition graph. `failures` lists the results to inject, and `known` resolves
+/// resource names.
 pub fn execute(
     graph: TransitionGraph,
     document: &mut Element,
     failures: &[Spec],
     known: &Known,
 ) -> Outcome {
-    // results are of now, whatever time is pretended
+    // Results carry the real time, even if another time is being simulated.
     let now = seconds_now();
     let mut runner = Runner::new(graph);
     let mut steps = Vec::new();
@@ -207,8 +208,8 @@ fn act(
     }
 }
 
-/// What an operation's resource is called: an instance of an anonymous clone has no number unless
-/// only the number makes it known.
+/// Returns the name of an action's resource. An instance of an anonymous clone has its instance
+/// number only if `known` lacks the plain id.
 fn resource_name(action: &GraphAction, known: &Known) -> String {
     let Some(resource) = &action.resource else { return String::new() };
     match &resource.long_id {
@@ -235,7 +236,7 @@ fn operation(
         node: node.to_owned(),
     }];
     let target = action.target_rc();
-    // what erases a history leaves no result in it
+    // Deleting a history records no result.
     if action.task == Task::Delete {
         return (steps, true);
     }
@@ -250,7 +251,7 @@ fn operation(
     });
     let rc = spec.map_or(target, |spec| spec.rc);
     let done = rc == target;
-    // its history is there before its failure is counted
+    // The history must be created before the failure is counted.
     let history = histories.find(document, action, &resource).element;
     let history = history.id().unwrap_or(&resource).to_owned();
     if spec.is_some() {
@@ -263,21 +264,21 @@ fn operation(
     let recorded =
         OperationResult { rc, failed: !done, reason: "User-injected result", now, digest: true };
     record(histories.find(document, action, &resource), action, &recorded);
-    // what was asked to fail ends the transition, even with the result that is right
+    // An injected result ends the transition, even if it equals the expected one.
     (steps, spec.is_none())
 }
 
 struct OperationResult {
     rc: i32,
     failed: bool,
-    /// Where a failure comes from.
+    /// The exit reason to record for a failure.
     reason: &'static str,
     now: i64,
-    /// Whether it is known what parameters it ran with.
+    /// `true` if the operation's parameters are known, so that their digest can be recorded.
     digest: bool,
 }
 
-/// The node's entry in the status section, made if it is missing.
+/// Returns a node's `<node_state>` element, creating it if necessary.
 pub fn node_state<'a>(document: &'a mut Element, name: &str, id: Option<&str>) -> &'a mut Element {
     let status = document.child_or_insert("status");
     let known = status.children().any(|state| state.get("uname") == Some(name));
@@ -297,7 +298,7 @@ fn record(history: histories::History<'_>, action: &GraphAction, result: &Operat
     let name = element.id().unwrap_or_default().to_owned();
     let node = action.node.clone().unwrap_or_default();
     let interval = action.interval_ms();
-    // a reload leaves the resource as a start would
+    // A reload leaves the resource in the same state as a start.
     let task = match &action.task {
         Task::Agent(AgentAction::Reload | AgentAction::ReloadAgent) => "start",
         task => task.name(),
@@ -305,12 +306,12 @@ fn record(history: histories::History<'_>, action: &GraphAction, result: &Operat
     let operation_key = format!("{name}_{task}_{interval}");
     let migration = matches!(task, "migrate_to" | "migrate_from");
     let last = format!("{name}_last_0");
-    // one entry for the last of everything that does not recur, as the executor keeps it; migrations
-    // matter on two nodes and are kept apart
+    // Like the executor, keep one entry for the last non-recurring operation. Migrations involve
+    // two nodes and get their own entries.
     let ids = match (result.failed, interval) {
         _ if migration => vec![operation_key.clone()],
         (false, 0) if task == "notify" => {
-            // one for each thing that was told of
+            // Each kind of notification gets its own entry.
             let word = |name| action.meta(name).unwrap_or_default();
             vec![format!("{name}_{}_notify_{}_0", word("notify_type"), word("notify_operation"))]
         }
@@ -347,7 +348,7 @@ fn record(history: histories::History<'_>, action: &GraphAction, result: &Operat
         }
     }
     for id in ids {
-        // an entry that is there already keeps its place
+        // An existing entry keeps its position.
         if !element.children().any(|entry| entry.id() == Some(id.as_str())) {
             element.push(Element::new("lrm_rsc_op").with("id", id.as_str()));
         }
@@ -359,7 +360,7 @@ fn record(history: histories::History<'_>, action: &GraphAction, result: &Operat
     }
 }
 
-/// A fenced node is down, and what it ran is gone.
+/// Marks a node as down, and removes its history and transient attributes.
 fn fence(document: &mut Element, node: &str, id: Option<&str>) {
     let state = node_state(document, node, id);
     set_down(state);
@@ -367,7 +368,7 @@ fn fence(document: &mut Element, node: &str, id: Option<&str>) {
     state.retain_children(|child| !matches!(child.name(), "lrm" | "transient_attributes"));
 }
 
-/// Marks a node as down in an orderly way.
+/// Marks a node as cleanly shut down.
 pub fn set_down(state: &mut Element) {
     set_state(state, ["false", "offline", "down", "down"]);
 }
@@ -377,7 +378,7 @@ pub fn set_up(state: &mut Element) {
     set_state(state, ["true", "online", "member", "member"]);
 }
 
-/// Marks a node as lost: it left without a word, so that all else is as it was last heard of.
+/// Marks a node as lost: it is out of the membership, but otherwise still appears online.
 pub fn set_lost(state: &mut Element) {
     set_state(state, ["false", "online", "member", "member"]);
 }
@@ -389,8 +390,8 @@ fn set_state(state: &mut Element, values: [&str; 4]) {
     state.set("crm-debug-origin", "crm_simulate");
 }
 
-/// Puts an operation's result into a document, with the fail count that goes with a failure; `known` says
-/// how resources are called.
+/// Injects an operation result into a CIB, and updates the fail count if it is a failure. `known`
+/// resolves resource names.
 pub fn inject(document: &mut Element, spec: &Spec, known: &Known) -> Result<Vec<Step>, String> {
     let agent = match known.get(&spec.resource) {
         Some(Some(agent)) => agent.clone(),
@@ -448,14 +449,14 @@ pub fn inject(document: &mut Element, spec: &Spec, known: &Known) -> Result<Vec<
     Ok(steps)
 }
 
-/// Tells whether a result that is made up counts as a failure, whatever was expected: success does not, nor
-/// what does not recur and finds nothing running.
+/// Returns `true` if an injected result counts as a failure, regardless of the expected result.
+/// Success does not count, nor does "not running" from a non-recurring operation.
 fn is_counted(rc: i32, interval_ms: u64) -> bool {
     rc != 0 && (rc != 7 || interval_ms > 0)
 }
 
-/// Counts a failure of an operation (resource, task, interval) in its node's attributes, as the controller does:
-/// once, or for ever where one failed start or stop is one too many.
+/// Updates the fail count of an operation in its node's attributes, as the controller does. A
+/// failed stop or fatal start failure sets it to `INFINITY`, and any other failure adds 1.
 fn count_failure(
     document: &mut Element,
     node: &str,
@@ -483,7 +484,7 @@ fn count_failure(
         {
             pair.set("value", value.as_str());
         } else {
-            // (a `#` may be in no id)
+            // An XML id must not contain `#`.
             let id = format!("{set_id}-{name}").replace('#', ".");
             let pair = Element::new("nvpair").with("id", id).with("name", name.as_str());
             set.push(pair.with("value", value.as_str()));

@@ -1,4 +1,4 @@
-//! What the kernel does with connections: one type for its own balancer and for rules of nftables.
+//! A common interface to the two kernel load balancers, IPVS and nftables.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -8,16 +8,16 @@ use crate::core::{Balancer, Forward, Place, Rates, Settings, Table};
 use crate::ipvs::{self, Ipvs};
 use crate::nftables::{self, Nftables};
 
-/// The part of a director that is in the kernel.
+/// The kernel state of one director.
 #[derive(Debug)]
 pub(crate) struct Kernel {
     id: String,
-    /// What the settings ask for.
+    /// The balancer that the current settings select.
     balancer: Balancer,
     made: Made,
 }
 
-/// What was made, and by which balancer.
+/// The balancer in use, with the state that was applied to it.
 #[derive(Debug)]
 enum Made {
     Ipvs(Ipvs),
@@ -53,20 +53,20 @@ pub(crate) fn balancer(settings: &Settings) -> Result<Balancer, String> {
 }
 
 impl Kernel {
-    /// Makes nothing yet.
+    /// Selects a balancer and enables IP forwarding if needed. Does not install any rules yet.
     pub(crate) fn new(id: &str, settings: &Settings) -> Result<Self, String> {
         let balancer = balancer(settings)?;
         prepare(settings, balancer)?;
         Ok(Self { id: id.to_owned(), balancer, made: Made::new(balancer, id) })
     }
 
-    /// Takes other settings; [`Kernel::apply`] carries them out.
+    /// Selects the balancer for new settings. They take effect with the next [`Kernel::apply`].
     pub(crate) fn change(&mut self, settings: &Settings) -> Result<(), String> {
         self.balancer = balancer(settings)?;
         prepare(settings, self.balancer)
     }
 
-    /// Makes the kernel do as the table says.
+    /// Updates the kernel to match `table`, switching balancers if necessary.
     pub(crate) async fn apply(&mut self, settings: &Settings, table: &Table) -> Result<(), String> {
         if self.made.balancer() == self.balancer {
             return self.made.apply(settings, table).await;
@@ -79,7 +79,8 @@ impl Kernel {
         }
     }
 
-    /// Tells whether the kernel still has what was made. What is gone is made again by the next [`Kernel::apply`].
+    /// Returns `true` if the applied state is still in the kernel. Otherwise forgets that state, so
+    /// that the next [`Kernel::apply`] recreates it.
     pub(crate) async fn is_there(&mut self) -> bool {
         let is_there = match &self.made {
             Made::Ipvs(tables) => tables.is_there(),
@@ -91,7 +92,8 @@ impl Kernel {
         is_there
     }
 
-    /// Describes a chain of a firewall that drops the connections that this director forwards.
+    /// Returns a description of a firewall chain that drops the connections that this director
+    /// forwards, if there is one.
     pub(crate) async fn blocking_chain(&self, settings: &Settings) -> Option<String> {
         if self.balancer == Balancer::Ipvs || settings.forward == Forward::Direct {
             return None;
@@ -99,14 +101,14 @@ impl Kernel {
         nftables::blocking_chain(settings).await
     }
 
-    /// Tells whether shares of servers must make up for the connections that there are, because the kernel does not
-    /// look at them itself.
+    /// Returns `true` if the director must emulate least-connection scheduling by adjusting
+    /// weights, because the balancer ignores connection counts.
     pub(crate) fn needs_shares(&self) -> bool {
         self.balancer == Balancer::Nftables
     }
 
-    /// Tells whether the kernel knows the connections. With direct routing the answers do not come back this way, and
-    /// only its own balancer does without them.
+    /// Returns `true` if the kernel can count connections. With direct routing, responses bypass
+    /// the director, and only IPVS can count without them.
     pub(crate) fn has_counts(&self, settings: &Settings) -> bool {
         self.balancer == Balancer::Ipvs || settings.forward != Forward::Direct
     }
@@ -122,30 +124,30 @@ impl Kernel {
         }
     }
 
-    /// Returns what passes to each server in a second. Only the kernel's own balancer estimates that.
+    /// Returns the traffic rates of each server, or `None` unless IPVS is in use.
     pub(crate) fn rates(&self, settings: &Settings) -> Option<BTreeMap<Place, Rates>> {
         let Made::Ipvs(_) = self.made else { return None };
         let loads = ipvs::loads(settings).ok()?.into_iter();
         Some(loads.map(|(place, load)| (place, load.rates)).collect())
     }
 
-    /// Ends the connections to servers that are no longer there.
+    /// Terminates the connections to removed servers.
     pub(crate) fn end(&self, settings: &Settings, gone: &[Place]) -> io::Result<()> {
         match self.made {
-            // it does so itself, see `ipvs::END_LOST`
+            // IPVS does this by itself, see `ipvs::EXPIRE_NODEST_CONN`.
             Made::Ipvs(_) => Ok(()),
             Made::Nftables(_) => nftables::end(settings, gone),
         }
     }
 }
 
-/// Removes all that the kernel has of a director.
+/// Removes all kernel state of a director.
 pub(crate) async fn remove(id: &str) -> Result<(), String> {
     ipvs::remove(id)?;
     nftables::remove(id).await
 }
 
-/// Lets packets pass from one network to the other, where they must.
+/// Enables IP forwarding if the settings require it.
 fn prepare(settings: &Settings, balancer: Balancer) -> Result<(), String> {
     if balancer == Balancer::Ipvs && settings.forward != Forward::Nat {
         return Ok(());

@@ -1,7 +1,8 @@
-//! Load balancing: a virtual server hands its connections to real servers that are checked.
+//! Load balancing: a virtual server distributes its connections to health-checked real servers.
 //!
-//! `core` decides, `kernel` has it carried out by `ipvs` or `nftables`, `asking` checks servers, and `service` is the
-//! process around them, which the resource agent `ocf:systole:director` starts, asks and ends.
+//! `core` makes the decisions, `kernel` applies them through `ipvs` or `nftables`, and `checks`
+//! runs the health checks. `service` is the director process, which the resource agent
+//! `ocf:systole:director` starts, monitors and stops.
 
 mod asking;
 pub mod core;

@@ -1,5 +1,8 @@
-//! `systole as-user USER,USER PROGRAM`: becomes another user, then the program. A daemon that did this
-//! itself would have to fork, which takes a large one 50 times as long as starting this.
+//! Implements `systole as-user USER,USER PROGRAM`, which switches to another user and executes a
+//! program.
+//!
+//! A daemon that did this itself would have to fork. For a large process, that takes 50 times as
+//! long as spawning this helper.
 
 use std::ffi::{CString, OsString};
 use std::os::unix::process::CommandExt as _;
@@ -7,7 +10,7 @@ use std::process::{Command, ExitCode};
 
 use nix::unistd::{User, initgroups, setgid, setuid};
 
-/// Becomes the first of the users that there is, and runs the program in place of this one.
+/// Switches to the first of `users` that exists, and replaces this process with `command`.
 pub fn main(users: &str, command: &[OsString]) -> ExitCode {
     let [program, rest @ ..] = command else {
         return refuse("usage: systole as-user USER[,USER...] PROGRAM [ARGUMENT...]");

@@ -1,4 +1,4 @@
-//! This boot's id: a random number in a file in /run, made by whoever needs it first.
+//! The boot id: a random number in a file under `/run`, created by the first process that needs it.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
@@ -6,15 +6,14 @@ use std::path::Path;
 
 use model::BootId;
 
-/// Returns a random number for identities.
+/// Returns a random 128-bit id.
 pub fn random_id() -> io::Result<u128> {
     let mut bytes = [0; 16];
     File::open("/dev/urandom")?.read_exact(&mut bytes)?;
     Ok(u128::from_ne_bytes(bytes))
 }
 
-/// Reads the boot id, and makes one where there is none. Of several that make one at once, one
-/// wins and all read the same.
+/// Reads the boot id, creating it if necessary. Concurrent callers all get the same id.
 pub fn boot_id(path: &Path) -> io::Result<BootId> {
     match read(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -28,7 +27,8 @@ pub fn boot_id(path: &Path) -> io::Result<BootId> {
     let mut file = File::create_new(&draft)?;
     writeln!(file, "{id}")?;
     drop(file);
-    // A link, unlike a rename, does not replace what another one has made meanwhile.
+    // Unlike a rename, a link does not replace a file that another process has created in the
+    // meantime.
     let linked = fs::hard_link(&draft, path);
     fs::remove_file(&draft)?;
     match linked {

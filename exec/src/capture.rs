@@ -1,10 +1,11 @@
-//! Output of a child, bounded: the beginning and the end are kept, the middle is counted.
+//! Bounded capture of a child's output. The start and end are kept, and the bytes in between are
+//! only counted.
 
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
-/// Bytes a child wrote to one of its outputs.
+/// The captured stdout or stderr of a child process.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Captured {
     head: Vec<u8>,
@@ -13,7 +14,7 @@ pub struct Captured {
 }
 
 impl Captured {
-    /// Takes bytes in, keeping at most `max` of all.
+    /// Appends bytes, keeping at most `max` in total.
     pub(crate) fn add(&mut self, bytes: &[u8], max: usize) {
         let half = (max / 2).max(1);
         let (first, rest) = bytes.split_at(bytes.len().min(half.saturating_sub(self.head.len())));
@@ -24,7 +25,7 @@ impl Captured {
         self.dropped = self.dropped.saturating_add(u64::try_from(excess).unwrap_or(u64::MAX));
     }
 
-    /// Returns the text; where something was left out, a line says how much.
+    /// Returns the captured text. If bytes were dropped, a line in their place gives their number.
     pub fn text(&self) -> String {
         let mut text = String::from_utf8_lossy(&self.head).into_owned();
         if self.dropped > 0 {
@@ -35,7 +36,7 @@ impl Captured {
         text
     }
 
-    /// Tells whether nothing was written.
+    /// Returns `true` if nothing was written.
     pub fn is_empty(&self) -> bool {
         self.head.is_empty()
     }

@@ -1,14 +1,16 @@
-//! What a daemon does first: it takes back what it inherited from whoever started it.
+//! Daemon startup: resets the process state inherited from the parent.
 
 use std::ffi::CStr;
 
 use nix::sys::signal::{SigHandler, SigSet, Signal};
 
-/// Gives this process a name for `ps`, `pgrep` and `killall`, lets every signal through and gives
-/// each its usual meaning, also for what the process starts: a database that ignores SIGHUP, since
-/// a person typed `nohup`, would not reload.
+/// Sets the process name for `ps`, `pgrep` and `killall`, unblocks all signals, and restores their
+/// default dispositions.
 ///
-/// Call it before there are threads, and before handlers are installed.
+/// Child processes benefit too. For example, a database would not reload if it inherited an ignored
+/// SIGHUP from `nohup`.
+///
+/// Call this before starting threads or installing signal handlers.
 pub fn begin(name: &CStr) {
     if let Err(error) = nix::sys::prctl::set_name(name) {
         tracing::debug!(%error, "the process keeps the name of its program");
@@ -16,19 +18,19 @@ pub fn begin(name: &CStr) {
     reset_signals();
 }
 
-/// Does that for signals alone.
+/// Unblocks all signals and restores their default dispositions.
 pub fn reset_signals() {
     if let Err(error) = SigSet::empty().thread_set_mask() {
         tracing::warn!(%error, "signals stay blocked as whoever started this process had them");
     }
     for signal in Signal::iterator() {
-        // The first two cannot be changed; writing to a closed pipe must not end a daemon, and
-        // children are given the usual meaning by the standard library.
+        // SIGKILL and SIGSTOP cannot be changed. SIGPIPE stays ignored so that a closed pipe does
+        // not kill the daemon, and the standard library resets it for children.
         if matches!(signal, Signal::SIGKILL | Signal::SIGSTOP | Signal::SIGPIPE) {
             continue;
         }
         #[allow(unsafe_code, reason = "a handler could be unsound; the usual meaning has none")]
-        // SAFETY: no handler is installed, so none can do what a handler must not.
+        // SAFETY: `SigDfl` installs no handler, so no code runs in signal context.
         let former = unsafe { nix::sys::signal::signal(signal, SigHandler::SigDfl) };
         if let Err(error) = former {
             tracing::debug!(%signal, %error, "its meaning stays");

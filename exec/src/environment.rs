@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-/// Variables that are our own affair and not an agent's.
+/// The variables that concern only this daemon and are not passed to agents.
 const WITHHELD: [&str; 9] = [
     "NOTIFY_SOCKET",
     "LISTEN_FDS",
@@ -19,13 +19,13 @@ const WITHHELD: [&str; 9] = [
 const PATH: [&str; 6] =
     ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
-/// What administrators set for their agents in our own environment goes on to them, as with
-/// Pacemaker; what describes us or another agent does not.
+/// Returns the environment for agents. As in Pacemaker, it is inherited from this process, except
+/// for variables that describe this daemon or another agent.
 pub fn agent_environment() -> BTreeMap<String, String> {
     agent_environment_from(std::env::vars())
 }
 
-/// The same for the environment of another process.
+/// Returns the environment for agents, derived from the variables in `inherited`.
 pub fn agent_environment_from(
     inherited: impl IntoIterator<Item = (String, String)>,
 ) -> BTreeMap<String, String> {

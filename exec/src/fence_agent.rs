@@ -1,4 +1,5 @@
-//! Fence agents: parameters on their input, the answer in their exit status.
+//! Finds and invokes fence agents, which read their parameters from stdin and report the result in
+//! their exit status.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -11,20 +12,20 @@ use crate::environment::agent_environment;
 use crate::program::{Ending, Finished, Program};
 use crate::secrets::{MARK, SecretError, Secrets};
 
-/// Where they are installed.
+/// The directories in which fence agents are installed.
 const DIRECTORIES: [&str; 2] = ["/usr/sbin", "/sbin"];
 
-/// The plugins of cluster-glue are installed in one of these.
+/// The directories in which cluster-glue plugins are installed.
 const PLUGIN_DIRECTORIES: [&str; 2] = ["/usr/lib/stonith/plugins", "/usr/lib64/stonith/plugins"];
 
-/// Agents write much when they fail; so much of it is quoted.
+/// The maximum number of characters quoted from an agent's output.
 const QUOTED_MAX: usize = 300;
 
-/// What an agent is given, and which of these values are never quoted.
+/// The parameters of a fence agent, with the secret values that must not appear in messages.
 #[derive(Clone, Default)]
 pub struct Parameters {
     all: Vec<(String, String)>,
-    /// Knows the secrets among the values, including those that are kept out of the configuration.
+    /// The scrubber for secret values, including those stored outside the CIB.
     hidden: Scrubber,
 }
 
@@ -35,10 +36,10 @@ impl fmt::Debug for Parameters {
 }
 
 impl Parameters {
-    /// Puts the values of a device in place that are kept out of the configuration.
+    /// Resolves the `lrm://` values of a device's parameters from this node's secret store.
     ///
     /// # Errors
-    /// One of them is not on this node.
+    /// Returns an error if a secret cannot be read on this node.
     pub fn fill(
         mut all: Vec<(String, String)>,
         device: &str,
@@ -53,14 +54,15 @@ impl Parameters {
         Ok(Self { all, hidden })
     }
 
-    /// Also hides the values of the selected parameters in the agent's messages.
+    /// Marks the parameters selected by `is_private` as secret, so that their values are hidden in
+    /// the agent's messages.
     pub fn hide(&mut self, is_private: impl Fn(&str) -> bool) {
         for (name, value) in self.all.iter().filter(|(name, _)| is_private(name)) {
             self.hidden.learn(name, value, true);
         }
     }
 
-    /// Returns what an agent is given to describe itself.
+    /// Returns the parameters that request an agent's metadata.
     pub fn metadata() -> Self {
         Self {
             all: vec![("action".to_owned(), "metadata".to_owned())],
@@ -68,7 +70,7 @@ impl Parameters {
         }
     }
 
-    /// Returns an agent's words without the hidden values, and not too many of them.
+    /// Returns an agent's output with secrets removed, truncated to `QUOTED_MAX` characters.
     pub fn quote(&self, words: &str) -> String {
         self.hidden.scrub(words).chars().take(QUOTED_MAX).collect()
     }
@@ -77,16 +79,16 @@ impl Parameters {
 /// The command that runs a fence agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Agent {
-    /// The program.
+    /// The executable.
     pub path: PathBuf,
-    /// Empty for an installed agent. For a built-in one, its name in this program.
+    /// The arguments that select a built-in agent of this executable. Empty for an installed agent.
     pub arguments: Vec<String>,
 }
 
-/// Finds a fence agent.
+/// Finds a fence agent by name.
 ///
 /// # Errors
-/// It is not installed, or that is no name of one.
+/// Returns an error if the name is invalid or the agent is not installed.
 pub fn find(agent: &str) -> Result<Agent, String> {
     let is_part = |part: &str| !part.is_empty() && !part.starts_with('.');
     if !agent.split('/').all(is_part) || agent.split('/').count() > 2 {
@@ -119,7 +121,8 @@ pub fn find_built_in(agent: &str) -> Option<Agent> {
     Some(Agent { path: crate::own_program().ok()?, arguments })
 }
 
-/// A plugin is a script such as `external/ipmi`, or a library such as `apcmaster`.
+/// Returns `true` if `agent` is an installed cluster-glue plugin: a script such as `external/ipmi`,
+/// or a library such as `apcmaster`.
 fn is_plugin(agent: &str) -> bool {
     let file = if agent.contains('/') { agent.to_owned() } else { format!("stonith2/{agent}.so") };
     let is_below = !agent.starts_with('/') && !agent.contains("..");
@@ -141,7 +144,8 @@ pub fn plugin_remedy(plugin: &str) -> String {
     )
 }
 
-/// Returns sbd's settings, from which agents such as `fence_sbd` take `SBD_DEVICE`.
+/// Returns the `SBD_*` variables of sbd's configuration. Agents such as `fence_sbd` need
+/// `SBD_DEVICE`.
 fn sbd_variables(paths: &Paths) -> Vec<(String, String)> {
     let files = paths.settings("sbd");
     let text = files.iter().find_map(|path| std::fs::read_to_string(path).ok()).unwrap_or_default();
@@ -149,18 +153,18 @@ fn sbd_variables(paths: &Paths) -> Vec<(String, String)> {
     all.map(|(_, name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
-/// Most agents are Python programs. What Python thinks of their code is for their authors, and would be taken
-/// for what the agent says.
+/// The environment variable that disables Python warnings. Most fence agents are Python programs,
+/// and a warning would be mistaken for the agent's error message.
 pub const QUIET_PYTHON: (&str, &str) = ("PYTHONWARNINGS", "ignore");
 
-/// Returns what to run.
+/// Builds the invocation of a fence agent.
 ///
 /// # Errors
-/// A parameter has a line break.
+/// Returns an error if a parameter contains a line break.
 pub fn program(agent: Agent, parameters: &Parameters) -> Result<Program, String> {
     let mut environment = agent_environment();
     environment.extend(sbd_variables(&Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE))));
-    // without it agents give up after times of their own
+    // Without this variable, agents apply their own timeouts.
     environment.insert("PCMK_service".to_owned(), "pacemaker-fenced".to_owned());
     let (name, value) = QUIET_PYTHON;
     environment.insert(name.to_owned(), value.to_owned());
@@ -172,10 +176,10 @@ pub fn program(agent: Agent, parameters: &Parameters) -> Result<Program, String>
     })
 }
 
-/// Says how an agent failed, with its own last words, but for the secrets among them.
+/// Describes an agent's failure, quoting its last output line with secrets removed.
 pub fn failure(finished: &Finished, parameters: &Parameters) -> String {
     let said = [finished.stderr.text(), finished.stdout.text()];
-    // after their reason many agents name their help
+    // Many agents print a usage hint after the actual error.
     let is_reason = |line: &&str| !line.is_empty() && !line.ends_with("for usage");
     let last = said.iter().find_map(|text| text.lines().map(str::trim).rfind(is_reason));
     let ended = match &finished.ending {

@@ -1,4 +1,4 @@
-//! Files that are replaced whole or not at all, and who may read what the cluster keeps.
+//! Atomic file replacement, and the ownership and permissions of the cluster's files.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write as _};
@@ -9,55 +9,58 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// The user and the group that Pacemaker's files belong to.
+/// The user who owns Pacemaker's files.
 const USER: &str = "hacluster";
 const GROUP: &str = "haclient";
 
-/// Begins and ends the name of a file that is not in its place yet.
+/// The prefix and suffix of a temporary file's name.
 const DRAFT: (&str, &str) = (".", ".new");
 
-/// To whom a file belongs.
+/// The owner of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Owner {
-    /// Who writes it: root, for a daemon.
+    /// The user who writes the file, which is root for a daemon.
     Writer,
-    /// hacluster and the group haclient, on a host that has them; else who writes it.
+    /// The user `hacluster` and the group `haclient`. If the host lacks them, the user who writes
+    /// the file.
     Cluster,
 }
 
-/// How a file is kept.
+/// The permissions, owner and durability of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Keeping {
-    /// Its permissions, whatever the process's mask says.
+    /// The permission bits. The umask does not apply.
     pub mode: u32,
-    /// To whom it belongs.
     pub owner: Owner,
-    /// Whether it is on disk when the call returns. Without that a power loss may leave the old
-    /// contents or none; for what is written often and may be lost, or is gone with the boot.
+    /// `true` if the file is synced to disk before the write returns.
+    ///
+    /// Otherwise, a power loss may leave the old contents or none. That suits files that are
+    /// expendable or do not outlive a boot.
     pub synced: bool,
 }
 
 impl Keeping {
-    /// For root alone: keys, passwords, tokens.
+    /// The options for keys, passwords and tokens, which only root may read.
     pub const SECRET: Self = Self::with_mode(0o600);
-    /// The configuration, which holds parameters and so passwords.
+    /// The options for the CIB, whose resource parameters can contain passwords.
     pub const CONFIGURATION: Self = Self { owner: Owner::Cluster, ..Self::SECRET };
-    /// Saved inputs of the scheduler. [`crate::group_access`] decides whether the group keeps its access.
+    /// The options for saved scheduler inputs. [`crate::group_access`] decides whether the group
+    /// can read them.
     pub const INPUT: Self = Self { mode: 0o640, owner: Owner::Cluster, synced: false };
-    /// For root alone, and gone with the boot.
+    /// The options for root-only files that do not outlive a boot.
     pub const RUNTIME: Self = Self { synced: false, ..Self::SECRET };
 
-    /// A file of whoever writes it, with these permissions.
+    /// Returns the options for a synced file with the given permissions, owned by the writing user.
     pub const fn with_mode(mode: u32) -> Self {
         Self { mode, owner: Owner::Writer, synced: true }
     }
 }
 
-/// Puts new contents in the place of a file: whoever reads it, also after a crash, finds the old
-/// ones or the new ones. Its directory is made where there is none.
+/// Atomically replaces the contents of a file, creating its directory if necessary. Readers see
+/// either the old or the new contents, even after a crash.
 ///
 /// # Errors
-/// The file system refuses; then the old file is as it was.
+/// Returns any I/O error. The old file is kept if the new one cannot be written.
 pub fn replace(path: &Path, bytes: &[u8], keeping: Keeping) -> io::Result<()> {
     let directory = directory_of(path);
     make_directory(directory, 0o755, Owner::Writer)?;
@@ -74,24 +77,22 @@ pub fn replace(path: &Path, bytes: &[u8], keeping: Keeping) -> io::Result<()> {
         fs::rename(&draft, path)
     })();
     if let Err(error) = written {
-        // the reason of the failure is what counts; `restrict` removes what is left
+        // The original error is the one to report. If the removal fails too, `restrict` cleans up
+        // later.
         let _left_behind = fs::remove_file(&draft);
         return Err(error);
     }
     if keeping.synced { sync_directory(directory) } else { Ok(()) }
 }
 
-/// Makes a directory and those above it that are missing, so that a power loss does not take them
-/// back. One that is there stays as it is.
-///
-/// # Errors
-/// The file system refuses.
+/// Creates a directory and its missing parents, and syncs them to disk. An existing directory is
+/// left unchanged.
 pub fn make_directory(path: &Path, mode: u32, owner: Owner) -> io::Result<()> {
     if path.as_os_str().is_empty() || path.is_dir() {
         return Ok(());
     }
     let parent = directory_of(path);
-    // those above are for all to pass, as `mkdir -p` makes them
+    // Parent directories are accessible to everyone, as with `mkdir -p`.
     make_directory(parent, 0o755, Owner::Writer)?;
     match DirBuilder::new().mode(mode).create(path) {
         Ok(()) => {
@@ -99,26 +100,23 @@ pub fn make_directory(path: &Path, mode: u32, owner: Owner) -> io::Result<()> {
             give(path, owner)?;
             sync_directory(parent)
         }
-        // another process was faster
+        // Another process has created the directory in the meantime.
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.is_dir() => Ok(()),
         Err(error) => Err(error),
     }
 }
 
-/// Waits until the names in a directory are on disk.
-///
-/// # Errors
-/// The file system refuses.
+/// Syncs the entries of a directory to disk.
 pub fn sync_directory(path: &Path) -> io::Result<()> {
     let path = if path.as_os_str().is_empty() { Path::new(".") } else { path };
     File::open(path)?.sync_all()
 }
 
-/// Corrects who may read a directory and the files in it, and removes what a crash left half
-/// written. Other directories in it are left alone, and so are links.
+/// Sets the owner and permissions of a directory and its files, and removes temporary files left by
+/// a crash. Subdirectories and symbolic links are skipped.
 ///
 /// # Errors
-/// The file system refuses; the rest is corrected all the same.
+/// Returns the first I/O error, after processing the remaining files.
 pub fn restrict(directory: &Path, directory_mode: u32, files: Keeping) -> io::Result<()> {
     let entries = match fs::read_dir(directory) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
@@ -154,8 +152,8 @@ pub(crate) fn correct(path: &Path, mode: u32, owner: Owner) -> io::Result<()> {
     Ok(())
 }
 
-/// Gives a file to its owner. Who may not do that (no root, or a user namespace of one user) keeps
-/// it: nobody else can read it then.
+/// Changes the owner of a file. If that is not permitted (not root, or in a single-user namespace),
+/// the file stays with the writing user, which grants no other user access.
 fn give(path: &Path, owner: Owner) -> io::Result<()> {
     let Some((user, group)) = ids(owner) else { return Ok(()) };
     match std::os::unix::fs::lchown(path, Some(user), Some(group)) {
@@ -165,7 +163,7 @@ fn give(path: &Path, owner: Owner) -> io::Result<()> {
     }
 }
 
-/// Returns the numbers of a user and a group, if the file is to be given away.
+/// Returns the uid and gid for `owner`, or `None` if the file stays with the writing user.
 fn ids(owner: Owner) -> Option<(u32, u32)> {
     static CLUSTER: OnceLock<Option<(u32, u32)>> = OnceLock::new();
     match owner {
@@ -183,7 +181,7 @@ fn directory_of(path: &Path) -> &Path {
 }
 
 pub(crate) fn draft_of(path: &Path) -> PathBuf {
-    // two threads may replace the same file
+    // The counter keeps names unique when two threads replace the same file.
     static NUMBER: AtomicU64 = AtomicU64::new(0);
     let number = NUMBER.fetch_add(1, Ordering::Relaxed);
     let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -191,7 +189,7 @@ pub(crate) fn draft_of(path: &Path) -> PathBuf {
     path.with_file_name(format!("{begin}{name}.{}-{number}{end}", std::process::id()))
 }
 
-/// Returns the process that has begun a file, by its name; none for a file that is in its place.
+/// Returns the process id in a temporary file's name, or `None` for any other name.
 fn writer_of(name: &str) -> Option<u32> {
     let (_, writer) = name.strip_prefix(DRAFT.0)?.strip_suffix(DRAFT.1)?.rsplit_once('.')?;
     writer.split_once('-')?.0.parse().ok()

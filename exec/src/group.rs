@@ -3,10 +3,10 @@
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
-/// Sends a signal to the group of this leader; a group that is gone is fine.
+/// Sends a signal to the process group of `leader`. A group that no longer exists is not an error.
 pub(crate) fn signal(leader: u32, signal: Signal) {
     let Ok(leader) = i32::try_from(leader) else { return };
-    // 0 and 1 would be our own group and everybody.
+    // Id 0 would signal our own group, and id 1 would signal all processes.
     if leader > 1
         && let Err(error) = killpg(Pid::from_raw(leader), signal)
     {

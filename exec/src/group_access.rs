@@ -1,7 +1,7 @@
-//! Access of the group haclient to the saved decisions and the daemons' logs.
+//! Controls the access of the group `haclient` to the saved scheduler inputs and the daemons' logs.
 //!
-//! These files show the configuration without regard to access lists. So the group may read them only while
-//! access lists are disabled. The mode of a directory holds that state, and new files follow it.
+//! These files reveal the configuration regardless of ACLs, so the group may read them only while
+//! ACLs are disabled. The mode of each directory records that state, and new files inherit it.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -12,7 +12,7 @@ use model::Paths;
 use crate::files::{self, Keeping};
 use crate::pacemaker::Settings;
 
-/// The permissions of the owner.
+/// The permission bits of the owner.
 const OWNER_BITS: u32 = 0o700;
 
 fn is_closed(directory: &Path) -> bool {
@@ -21,10 +21,11 @@ fn is_closed(directory: &Path) -> bool {
 
 /// Creates a file with the permissions that its directory allows.
 ///
-/// [`apply`] misses a file that appears while it runs, so the permissions are checked again afterwards.
+/// [`apply`] misses a file that appears while it runs, so the permissions are checked again
+/// afterwards.
 ///
 /// # Errors
-/// `create` fails, or the file system refuses.
+/// Returns an error if `create` fails or the permissions cannot be set.
 pub fn create<T>(
     file: &Path,
     keeping: Keeping,
@@ -42,14 +43,15 @@ pub fn create<T>(
     }
 }
 
-/// Returns the permissions for a new file: in a closed directory, only its owner has any.
+/// Returns the options for a new file. If only the owner can access the directory, the same applies
+/// to the file.
 pub(crate) fn inherited(file: &Path, keeping: Keeping) -> Keeping {
     let mode =
         if file.parent().is_some_and(is_closed) { keeping.mode & OWNER_BITS } else { keeping.mode };
     Keeping { mode, ..keeping }
 }
 
-/// Closes the files to the group if access lists are enabled, and opens them again otherwise. Failures are logged.
+/// Revokes the group's access if ACLs are enabled, and restores it otherwise. Failures are logged.
 pub fn apply(paths: &Paths, settings: &Settings, has_access_lists: bool) {
     let allowed = if has_access_lists { OWNER_BITS } else { 0o777 };
     let report = |path: &Path, result: std::io::Result<()>| {
@@ -62,7 +64,7 @@ pub fn apply(paths: &Paths, settings: &Settings, has_access_lists: bool) {
         report(directory, files::restrict(directory, directory_mode & allowed, keeping));
     };
     let (decisions, usual_log) = (paths.pengine_dir(), paths.pacemaker_log());
-    // Without access lists, the administrator's own modes for the logs stay.
+    // Without ACLs, keep the log permissions that the administrator has chosen.
     if let Some(logs) = usual_log.parent().filter(|_| has_access_lists || is_closed(&decisions)) {
         restrict(logs, 0o770, settings.log_mode);
     }

@@ -1,4 +1,4 @@
-//! Running a child without tokio: for the tiny runner that outlives its daemon.
+//! Runs a child process without tokio. Used by the small runner process that outlives its daemon.
 
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -17,10 +17,10 @@ use crate::capture::Captured;
 use crate::group;
 use crate::program::{Ending, Finished, Limits, Program};
 
-/// Runs a program to its end or its deadline; SIGTERM to the caller ends it early. `began` is
-/// told the process id as soon as there is one.
+/// Runs a program until it exits, times out, or the caller receives SIGTERM. `began` is called with
+/// the child's process id right after the spawn.
 ///
-/// Blocks SIGTERM for the calling thread from then on.
+/// SIGTERM stays blocked in the calling thread afterwards.
 pub fn keep(program: &Program, limits: &Limits, began: impl FnOnce(u32)) -> Finished {
     let started = Instant::now();
     match start(program) {
@@ -48,7 +48,8 @@ pub fn keep(program: &Program, limits: &Limits, began: impl FnOnce(u32)) -> Fini
     }
 }
 
-/// The child inherits its parent's signal mask, so this is blocked only once it runs.
+/// Blocks SIGTERM and returns a signalfd for it. Call this only after the spawn, because a child
+/// inherits the signal mask.
 fn signals() -> io::Result<SignalFd> {
     let mut mask = SigSet::empty();
     mask.add(Signal::SIGTERM);
@@ -88,7 +89,8 @@ impl Pipe {
     }
 
     fn read_available(&mut self, output_max: usize) {
-        /// A pipe holds 64 KiB; more than that in one go is for the next round.
+        /// The maximum number of reads per call. It covers a full 64 KiB pipe, and any further data
+        /// is read in the next round.
         const READS_MAX: usize = 16;
         let mut buffer = [0; 8192];
         for _ in 0..READS_MAX {
@@ -108,7 +110,8 @@ impl Pipe {
 
 struct Keeper {
     child: Child,
-    /// Readable once the child has ended. (SIGCHLD may be lost to another thread.)
+    /// A pidfd that becomes readable when the child exits. SIGCHLD is not used because another
+    /// thread could consume it.
     ended: Option<OwnedFd>,
     pipes: [Pipe; 2],
     signals: io::Result<SignalFd>,
@@ -146,10 +149,11 @@ impl Keeper {
         }
     }
 
-    /// Reads output until something else happens or the time comes; tells whether TERM came.
+    /// Waits for output, the child's exit, a signal or the time `at`, and reads the available
+    /// output. Returns `true` if SIGTERM was received.
     fn wait_until(&mut self, at: Instant) -> io::Result<bool> {
         let left = at.saturating_duration_since(Instant::now()).as_millis().saturating_add(1);
-        // Without one of them (no memory for a descriptor) a look at the child every 10 ms has to do.
+        // If the pidfd or signalfd could not be created, fall back to polling every 10 ms.
         let most = if self.signals.is_ok() && self.ended.is_some() { 60_000 } else { 10 };
         let timeout = PollTimeout::from(u16::try_from(left.min(most)).unwrap_or(u16::MAX));
         let mut descriptors: Vec<PollFd<'_>> = Vec::with_capacity(4);
@@ -182,16 +186,16 @@ impl Keeper {
     }
 }
 
-/// Tells whether a process of this id and start time (in ticks since boot) is alive.
+/// Returns `true` if a process with this id and start time (in ticks since boot) is running.
 pub fn is_alive(pid: u32, start_ticks: u64) -> bool {
     self::start_ticks(pid) == Some(start_ticks)
 }
 
-/// Returns when a process started, in ticks since boot: with its id this names it for good.
-/// A process that has ended but was not collected yet counts as gone.
+/// Returns the start time of a process in ticks since boot, which together with the id identifies
+/// it uniquely. Returns `None` for a zombie or a missing process.
 pub fn start_ticks(pid: u32) -> Option<u64> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The name, in parentheses, may hold anything.
+    // The command name in parentheses may contain any character.
     let mut fields = stat.rsplit_once(") ")?.1.split(' ');
     if matches!(fields.next(), Some("Z" | "X") | None) {
         return None;
@@ -199,7 +203,7 @@ pub fn start_ticks(pid: u32) -> Option<u64> {
     fields.nth(18)?.parse().ok()
 }
 
-/// Sends TERM to a single process (a runner, which passes it on to its agent).
+/// Sends SIGTERM to a single process. A runner forwards it to its agent.
 pub fn terminate(pid: u32) {
     if let Ok(pid) = i32::try_from(pid)
         && pid > 1
@@ -209,7 +213,7 @@ pub fn terminate(pid: u32) {
     }
 }
 
-/// Kills the process group of a leader whose keeper is gone.
+/// Sends SIGKILL to the process group of an agent whose runner has exited.
 pub fn kill_group(leader: u32) {
     group::signal(leader, Signal::SIGKILL);
 }

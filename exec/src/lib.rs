@@ -1,4 +1,5 @@
-//! What a daemon needs of its host: child processes, files, its log, what it tells its parent, and facts of the machine.
+//! Host services for daemons: child processes, files, logging, supervisor notification and system
+//! information.
 
 pub mod as_user;
 mod boot;

@@ -10,7 +10,7 @@ use netlink_packet_core::{
 pub use nix::sys::socket::SockProtocol as Protocol;
 use nix::sys::socket::{self, AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockType};
 
-/// The size of a buffer that holds any datagram of the kernel.
+/// A buffer size that fits any netlink datagram from the kernel.
 pub const DATAGRAM_BYTES: usize = 32_768;
 
 /// A netlink socket.
@@ -21,7 +21,7 @@ impl Socket {
     /// Opens a blocking socket for requests.
     ///
     /// # Errors
-    /// The kernel lacks the protocol.
+    /// Returns an error if the kernel does not support the protocol.
     pub fn open(protocol: Protocol) -> io::Result<Self> {
         Self::with_flags(protocol, SockFlag::SOCK_CLOEXEC)
     }
@@ -29,7 +29,7 @@ impl Socket {
     /// Opens a non-blocking socket that receives the notifications of these multicast groups.
     ///
     /// # Errors
-    /// The kernel lacks the protocol.
+    /// Returns an error if the kernel does not support the protocol.
     pub fn subscribe(protocol: Protocol, groups: u32) -> io::Result<Self> {
         let own = Self::with_flags(protocol, SockFlag::SOCK_CLOEXEC | SockFlag::SOCK_NONBLOCK)?;
         socket::bind(own.0.as_raw_fd(), &NetlinkAddr::new(0, groups))?;
@@ -41,9 +41,6 @@ impl Socket {
     }
 
     /// Sends a request without waiting for a reply.
-    ///
-    /// # Errors
-    /// The kernel did not take the datagram.
     pub fn send<T: NetlinkSerializable>(
         &self,
         request: impl Into<NetlinkMessage<T>>,
@@ -54,19 +51,20 @@ impl Socket {
         Ok(())
     }
 
-    /// Receives one datagram, for [`decode`].
+    /// Receives one datagram, to be passed to [`decode`].
     ///
     /// # Errors
-    /// Nothing has arrived on a non-blocking socket, or messages were lost.
+    /// Returns an error if messages were lost, or if a non-blocking socket has no data.
     pub fn receive<'a>(&self, buffer: &'a mut [u8]) -> io::Result<&'a [u8]> {
         let length = socket::recv(self.0.as_raw_fd(), buffer, MsgFlags::empty())?;
         Ok(&buffer[..length])
     }
 
-    /// Sends a request and passes each reply to `each`. `flags` must have `NLM_F_ACK` or `NLM_F_DUMP`.
+    /// Sends a request and passes each reply to `each`. `flags` must include `NLM_F_ACK` or
+    /// `NLM_F_DUMP`.
     ///
     /// # Errors
-    /// The error that the kernel replies with, or a reply that cannot be read.
+    /// Returns an error if the kernel reports one or a reply cannot be decoded.
     pub fn request<T: NetlinkSerializable + NetlinkDeserializable>(
         &self,
         request: impl Into<NetlinkMessage<T>>,
@@ -96,7 +94,7 @@ impl AsFd for Socket {
     }
 }
 
-/// Returns the bytes of a request.
+/// Serializes a request.
 pub fn encode<T: NetlinkSerializable>(
     request: impl Into<NetlinkMessage<T>>,
     flags: u16,
@@ -109,7 +107,8 @@ pub fn encode<T: NetlinkSerializable>(
     bytes
 }
 
-/// Returns the messages of a datagram. It goes on after a message that cannot be read, if that has a valid length.
+/// Returns the messages in a datagram. Iteration continues after a malformed message if its length
+/// field is valid.
 pub fn decode<T: NetlinkDeserializable>(
     mut datagram: &[u8],
 ) -> impl Iterator<Item = io::Result<NetlinkPayload<T>>> {
@@ -117,13 +116,13 @@ pub fn decode<T: NetlinkDeserializable>(
         let rest = Some(datagram).filter(|rest| !rest.is_empty())?;
         let length =
             NetlinkBuffer::new_checked(rest).map_or(rest.len(), |header| header.length() as usize);
-        // Messages begin at multiples of four bytes.
+        // Messages are aligned to four bytes.
         datagram = rest.get(length.next_multiple_of(4)..).unwrap_or_default();
         Some(NetlinkMessage::deserialize(rest).map(|message| message.payload).map_err(unreadable))
     })
 }
 
-/// Converts an error of decoding.
+/// Converts a decoding error to an I/O error.
 pub fn unreadable(error: DecodeError) -> io::Error {
     io::Error::new(
         io::ErrorKind::InvalidData,

@@ -1,9 +1,9 @@
-//! Telling the supervisor how the start of a daemon went, in systemd's way (`sd_notify`).
+//! Reports a daemon's state to its supervisor with systemd's `sd_notify` protocol.
 //!
-//! systemd and pcsd set `NOTIFY_SOCKET` for the daemons they start. A daemon says
-//! [`ready`] once it does its work, [`status`] when there is something people should know, and
-//! [`failed`] just before it gives up: that sentence reaches whoever typed `pcs cluster start`.
-//! Without a supervisor all of them do nothing.
+//! systemd and pcsd set `NOTIFY_SOCKET` for the daemons that they start. A daemon calls [`ready`]
+//! once it is running, [`status`] to report progress, and [`failed`] just before it exits with an
+//! error. `pcs cluster start` shows the failure message to the user. Without a supervisor, these
+//! functions do nothing.
 
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
@@ -11,32 +11,33 @@ use std::os::unix::net::{SocketAddr, UnixDatagram};
 /// The variable that names the supervisor's datagram socket.
 pub const SOCKET_VARIABLE: &str = "NOTIFY_SOCKET";
 
-/// Says that the daemon is up, and in one sentence what it does now.
+/// Reports that the daemon has started, with a one-line status.
 pub fn ready(status: &str) {
     send(&format!("READY=1\nSTATUS={}\n", one_line(status)));
 }
 
-/// Says in one sentence what the daemon does or waits for.
+/// Reports a one-line status.
 pub fn status(status: &str) {
     send(&format!("STATUS={}\n", one_line(status)));
 }
 
-/// Says in one sentence why the daemon ends; call it once, then end with a non-zero status.
+/// Reports the reason for a fatal error. Call this once, then exit with a non-zero status.
 pub fn failed(reason: &str) {
     send(&format!("STATUS={}\nX_SYSTOLE_FAILED=1\n", one_line(reason)));
 }
 
-/// Says that the daemon now ends on purpose, so that nobody brings it back.
+/// Reports that the daemon is stopping on purpose, so that the supervisor does not restart it.
 pub fn stopping(status: &str) {
     send(&format!("STOPPING=1\nSTATUS={}\n", one_line(status)));
 }
 
-/// Newlines separate assignments, so a sentence may have none.
+/// Replaces newlines, because the protocol uses them to separate assignments.
 fn one_line(text: &str) -> String {
     text.trim().replace('\n', "; ")
 }
 
-/// Sends one datagram; nobody may depend on it, so a supervisor that is away is no error.
+/// Sends one datagram to the supervisor. Delivery is best-effort, so a missing supervisor is not an
+/// error.
 fn send(message: &str) {
     let Some(name) = std::env::var_os(SOCKET_VARIABLE).filter(|name| !name.is_empty()) else {
         return;
@@ -48,7 +49,7 @@ fn send(message: &str) {
     };
     let sent = address.and_then(|address| {
         let socket = UnixDatagram::unbound()?;
-        // A supervisor that does not read must not hold up the daemon.
+        // A supervisor that does not read must not block the daemon.
         socket.set_nonblocking(true)?;
         socket.send_to_addr(message.as_bytes(), &address)
     });

@@ -1,4 +1,4 @@
-//! Being on time on a busy host: real-time scheduling and memory that is not swapped out.
+//! Real-time scheduling and memory locking, which keep a daemon responsive on a busy host.
 
 use std::fs;
 
@@ -9,15 +9,15 @@ use thread_priority::{
     set_thread_priority_and_policy, thread_native_id,
 };
 
-/// Gives the calling thread real-time scheduling; tells whether that was allowed. Only this thread:
-/// children of the process must not inherit it.
+/// Enables real-time scheduling for the calling thread, and returns `true` on success. Other
+/// threads are unaffected, because child processes must not inherit the policy.
 pub fn make_real_time() -> bool {
     let policy = ThreadSchedulePolicy::Realtime(RealtimeThreadSchedulePolicy::RoundRobin);
     set_thread_priority_and_policy(thread_native_id(), ThreadPriority::Max, policy).is_ok()
 }
 
-/// Keeps this process's memory from being swapped out, page by page as it is touched. Where the
-/// limit on locked memory is finite this would make later allocations fail, so it is left out.
+/// Locks this process's pages in memory as they are touched, and returns `true` on success. Does
+/// nothing if a limit on locked memory applies, because later allocations would fail.
 pub fn lock_memory() -> bool {
     if !may_lock_memory() {
         return false;
@@ -34,7 +34,8 @@ fn may_lock_memory() -> bool {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("CapEff:"));
     let mask = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).unwrap_or(0);
-    // In a user namespace the mask says yes to everything while the kernel says no.
+    // In a user namespace, the mask shows capabilities that the kernel does not honour for memory
+    // locking.
     let first_namespace = fs::read_to_string("/proc/self/uid_map")
         .is_ok_and(|map| map.split_whitespace().eq(["0", "0", "4294967295"]));
     unlimited || (first_namespace && mask & IPC_LOCK != 0)

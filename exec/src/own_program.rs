@@ -1,13 +1,14 @@
-//! The file of the running program.
+//! The path of the running executable.
 
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
 
-/// Returns the path under which this program can be started again, also after an upgrade has replaced its file.
+/// Returns the path under which this program can be started again, even after an upgrade has
+/// replaced its file.
 ///
 /// # Errors
-/// `/proc` is not mounted.
+/// Returns an error if `/proc` is not mounted.
 pub fn own_program() -> std::io::Result<PathBuf> {
     std::env::current_exe().map(|path| without_deleted_mark(&path).to_owned())
 }

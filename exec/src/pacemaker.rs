@@ -1,5 +1,5 @@
-//! The settings of a host in `/etc/default/pacemaker` or `/etc/sysconfig/pacemaker`, which reach a
-//! daemon as variables `PCMK_*`.
+//! The host settings from `/etc/default/pacemaker` or `/etc/sysconfig/pacemaker`, which daemons
+//! receive as `PCMK_*` environment variables.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use model::Paths;
 use tracing::Level;
 
-/// What a setting begins with.
+/// The prefix of Pacemaker's environment variables.
 const PREFIX: &str = "PCMK_";
 
 const QUICK_MONITORS: &str = "SYSTOLE_QUICK_MONITORS";
@@ -20,49 +20,50 @@ const DEBUG: &str = "PCMK_debug";
 const START_STATE: &str = "PCMK_node_start_state";
 const ACTION_LIMIT: &str = "PCMK_node_action_limit";
 
-/// In which state a node joins.
+/// The standby state in which a node joins the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum StartState {
-    /// The one it had.
+    /// The node keeps its previous state.
     #[default]
     AsBefore,
-    /// In standby: nothing runs on it.
+    /// The node joins in standby and runs no resources.
     Standby,
-    /// Not in standby.
+    /// The node joins with standby cleared.
     Online,
 }
 
-/// What the settings say.
+/// The parsed `PCMK_*` settings of a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// The daemons' log; none for no file.
+    /// The daemons' log file, or `None` to disable it.
     pub log_file: Option<PathBuf>,
-    /// Its permissions.
+    /// The permissions of the log file.
     pub log_mode: u32,
-    /// What the system's log gets: this level and worse ones; none for nothing.
+    /// The least severe level that is sent to the system log, or `None` to send nothing.
     pub to_system: Option<Level>,
-    /// In which state this node joins.
+    /// The state in which this node joins the cluster.
     pub start_state: StartState,
-    /// Agents that run at once, at most.
+    /// The maximum number of agents that run concurrently.
     pub action_limit: Option<usize>,
-    /// What can be seen without an agent need not start one.
+    /// `true` if a monitor may check a resource directly, without starting its agent, where that is
+    /// possible.
     pub quick_monitors: bool,
-    /// The daemons that log details, by Pacemaker's names; `None` for all.
+    /// The Pacemaker names of the daemons with debug logging, or `None` for all daemons.
     debug: Option<Vec<String>>,
-    /// Settings without an effect here.
+    /// The names of the `PCMK_*` variables that are set but not supported.
     pub without_effect: Vec<String>,
-    /// What is wrong with the others, a sentence each. They count as if they were not there.
+    /// A warning for each setting with an invalid value. Such settings are ignored.
     pub complaints: Vec<String>,
 }
 
 impl Settings {
-    /// Reads them from this process's environment.
+    /// Reads the settings from this process's environment.
     pub fn of_this_process(paths: &Paths) -> Self {
         let text = |text: std::ffi::OsString| text.to_string_lossy().into_owned();
         Self::read(paths, std::env::vars_os().map(|(name, value)| (text(name), text(value))))
     }
 
-    /// Reads them from variables.
+    /// Reads the settings from the given environment variables.
     pub fn read(paths: &Paths, variables: impl IntoIterator<Item = (String, String)>) -> Self {
         let mut given: BTreeMap<String, String> = variables
             .into_iter()
@@ -91,7 +92,8 @@ impl Settings {
             without_effect: Vec::new(),
             complaints: Vec::new(),
         };
-        // Only the usual directory is closed to the group while access lists are enabled.
+        // Only the default log directory is closed to the group while ACLs are enabled, so a log
+        // elsewhere must be private.
         if settings
             .log_file
             .as_ref()
@@ -143,14 +145,14 @@ impl Settings {
         settings
     }
 
-    /// Tells whether a daemon logs details, which has one of these names with Pacemaker.
+    /// Returns `true` if debug logging is enabled for any of these Pacemaker daemon names.
     pub fn debug(&self, names: &[&str]) -> bool {
         let asked = |debug: &Vec<String>| debug.iter().any(|name| names.contains(&name.as_str()));
         self.debug.as_ref().is_none_or(asked)
     }
 }
 
-/// Returns the level of syslog's name for it.
+/// Parses a syslog priority name.
 fn level(name: &str) -> Option<Level> {
     Some(match name.to_ascii_lowercase().as_str() {
         "emerg" | "alert" | "crit" | "error" | "err" => Level::ERROR,
@@ -162,8 +164,8 @@ fn level(name: &str) -> Option<Level> {
     })
 }
 
-/// Returns the variables that a file of settings sets, with the number of its line each: lines
-/// `NAME=value`, with comments, `export` and quotes as a shell has them.
+/// Returns the line number, name and value of each `NAME=value` line in a settings file. Comments,
+/// `export` and quotes are handled as in a shell.
 pub fn assignments(text: &str) -> impl Iterator<Item = (usize, &str, &str)> {
     (1..).zip(text.lines()).filter_map(|(number, line)| {
         let line = line.trim();
@@ -177,7 +179,7 @@ pub fn assignments(text: &str) -> impl Iterator<Item = (usize, &str, &str)> {
     })
 }
 
-/// Returns what is between the quotes, or else what is before a comment.
+/// Returns the text between the quotes or, for an unquoted value, the text before any comment.
 fn unquoted(value: &str) -> &str {
     let quoted = ['"', '\''].iter().find_map(|quote| {
         let (inner, _comment) = value.trim_start().strip_prefix(*quote)?.split_once(*quote)?;

@@ -1,4 +1,4 @@
-//! What to run, within which bounds, and how it ended.
+//! The description, limits and result of a child process.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -7,64 +7,65 @@ use serde::{Deserialize, Serialize};
 
 use crate::capture::Captured;
 
-/// A program with everything it gets. Its environment is exactly the one given here.
+/// A program to run, with its arguments, environment and input. No environment variables are
+/// inherited.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Program {
     /// The file to execute.
     pub path: PathBuf,
-    /// Its arguments, without its own name.
+    /// The arguments, excluding the program name.
     pub arguments: Vec<String>,
-    /// Its whole environment.
+    /// The complete environment.
     pub environment: Vec<(String, String)>,
-    /// What it reads on its standard input.
+    /// The data to write to the program's stdin.
     pub stdin: Vec<u8>,
 }
 
-/// Bounds of an execution.
+/// The time and output limits of a child process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// After this long the process group gets TERM.
+    /// The time after which the process group receives SIGTERM.
     pub timeout: Duration,
-    /// And this much later KILL.
+    /// The time between SIGTERM and SIGKILL.
     pub grace: Duration,
-    /// Bytes kept of each of its outputs, half from the beginning and half from the end.
+    /// The number of bytes kept from each output stream, half from the start and half from the end.
     pub output_max: usize,
 }
 
 impl Limits {
-    /// Returns the timeout, at most a year, so that no clock overflows.
+    /// Returns the timeout, capped at one year to avoid overflow in time arithmetic.
     pub(crate) fn bounded_timeout(&self) -> Duration {
         self.timeout.min(Duration::from_secs(365 * 86_400))
     }
 
-    /// Returns the usual bounds with this timeout: 2 s between TERM and KILL, 64 KiB a stream.
+    /// Returns the default limits with the given timeout: 2 s between SIGTERM and SIGKILL, and 64
+    /// KiB per stream.
     pub fn within(timeout: Duration) -> Self {
         Self { timeout, grace: Duration::from_secs(2), output_max: 64 * 1024 }
     }
 }
 
-/// How an execution ended.
+/// The way in which a child process terminated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Ending {
-    /// It returned this status.
+    /// The process exited with this status.
     Exited(i32),
-    /// This signal, none of ours, ended it.
+    /// The process was terminated by this signal, which the caller did not send.
     Signalled(i32),
-    /// It was killed at its deadline.
+    /// The process was killed after its timeout.
     TimedOut,
-    /// It was killed because its caller wanted no more of it.
+    /// The process was killed at the caller's request.
     Stopped,
-    /// It could not be started.
+    /// The process could not be started.
     NotStarted {
-        /// The system's error number.
         errno: i32,
-        /// What the system says.
+        /// The error message.
         reason: String,
     },
 }
 
 impl Ending {
-    /// Returns the exit status of a program that ran to its end.
+    /// Returns the exit status if the process exited normally.
     pub fn code(&self) -> Option<i32> {
         match self {
             Self::Exited(code) => Some(*code),
@@ -85,16 +86,13 @@ impl Ending {
     }
 }
 
-/// An execution that is over.
+/// The result of running a child process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finished {
-    /// How it ended.
     pub ending: Ending,
-    /// What it printed.
     pub stdout: Captured,
-    /// What it complained.
     pub stderr: Captured,
-    /// Milliseconds it took.
+    /// The run time in milliseconds.
     pub elapsed_ms: u64,
 }
 
@@ -108,7 +106,7 @@ impl Finished {
         }
     }
 
-    /// Returns the same without the output, for where there is no room for it.
+    /// Returns a copy without the captured output, to save space.
     #[must_use]
     pub fn without_output(&self) -> Self {
         Self {
@@ -119,7 +117,7 @@ impl Finished {
         }
     }
 
-    /// Returns a copy whose output has no secrets.
+    /// Returns a copy with secrets removed from the output.
     #[must_use]
     pub fn scrubbed(&self, scrubber: &model::secret::Scrubber) -> Self {
         let scrub = |captured: &Captured| {
@@ -135,16 +133,16 @@ impl Finished {
         }
     }
 
-    /// Returns the agent's reason: the last `ocf-exit-reason:` line of its stderr.
+    /// Returns the agent's exit reason, from the last `ocf-exit-reason:` line of its stderr.
     pub fn exit_reason(&self) -> Option<String> {
         exit_reason(&self.stderr.text())
     }
 }
 
-/// What an agent writes before the reason of its exit code.
+/// The prefix of the stderr line in which an agent reports its exit reason.
 pub const EXIT_REASON_PREFIX: &str = "ocf-exit-reason:";
 
-/// Reasons end up in the document; longer ones are cut.
+/// The maximum length of an exit reason, in characters. Exit reasons are stored in the CIB.
 const EXIT_REASON_MAX: usize = 512;
 
 fn exit_reason(stderr: &str) -> Option<String> {

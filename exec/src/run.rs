@@ -1,5 +1,6 @@
-//! Running a child under tokio: never more than its time, its whole process group, no `pre_exec`
-//! (fork of a large parent costs 50 times what `posix_spawn` does).
+//! Runs a child process under tokio, with a timeout that applies to its whole process group.
+//!
+//! `pre_exec` is avoided, because forking a large parent costs 50 times as much as `posix_spawn`.
 
 use std::future::Future;
 use std::io;
@@ -17,9 +18,9 @@ use crate::capture::Captured;
 use crate::group;
 use crate::program::{Ending, Finished, Limits, Program};
 
-/// Runs a program to its end, its deadline or until `stop` completes, whatever comes first.
+/// Runs a program until it exits, times out, or `stop` completes.
 ///
-/// Children that it leaves behind are not waited for, also when they hold its outputs open.
+/// Does not wait for processes that the program leaves behind, even if they keep its output open.
 pub async fn run(program: &Program, limits: &Limits, stop: impl Future<Output = ()>) -> Finished {
     let started = Instant::now();
     let (mut child, streams) = match spawn(program) {
@@ -48,7 +49,7 @@ fn spawn(program: &Program) -> io::Result<(Child, Streams)> {
         .stderr(err_writer)
         .process_group(0);
     let mut child = command.spawn()?;
-    // The command holds our copies of the writing ends.
+    // The command still holds our copies of the write ends of the pipes.
     drop(command);
     let stdin = child.stdin.take();
     let stdout = Stream::new(out_reader.into())?;
@@ -77,9 +78,10 @@ impl Stream {
         }
     }
 
-    /// Takes what the pipe holds now and waits for nothing.
+    /// Reads the data that is currently in the pipe, without blocking.
     fn drain(&mut self, output_max: usize) {
-        /// A pipe holds 64 KiB; who writes faster than we read is not waited for.
+        /// The maximum number of reads. It covers a full 64 KiB pipe, and keeps a fast writer from
+        /// delaying the caller indefinitely.
         const READS_MAX: usize = 64;
         let Some(pipe) = &self.pipe else { return };
         let mut buffer = [0; 8192];
@@ -139,7 +141,7 @@ impl Watch {
                 }
                 status = child.wait() => {
                     if let Some(why) = why {
-                        // What the leader left of its group has had its time as well.
+                        // The remaining processes of the group have already received SIGTERM too.
                         group::signal(leader, Signal::SIGKILL);
                         return why;
                     }
@@ -168,7 +170,7 @@ impl Watch {
     }
 }
 
-/// Writes the input. A child that does not read it all is no error.
+/// Writes the input to the child's stdin. It is not an error if the child does not read all of it.
 async fn feed(stdin: &mut Option<tokio::process::ChildStdin>, input: &[u8]) {
     if let Some(stdin) = stdin
         && let Err(error) = stdin.write_all(input).await
@@ -198,7 +200,7 @@ mod tests {
         }
     }
 
-    /// Ends what a program left behind, which must still be there.
+    /// Kills a process that a program left behind, and asserts that it was still running.
     fn end_of(daemon: &str) {
         let pid = nix::unistd::Pid::from_raw(daemon.parse().unwrap());
         nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGKILL).expect("it lives");
@@ -247,7 +249,7 @@ mod tests {
             let line = std::fs::read_to_string(format!("/proc/{sleeper}/cmdline"));
             line.is_ok_and(|line| line.contains("sleep"))
         };
-        // a busy machine takes a while to end what was killed
+        // On a busy machine, a killed process takes a while to exit.
         for _ in 0..1_000 {
             if !lives() {
                 return;

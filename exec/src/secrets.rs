@@ -1,5 +1,8 @@
-//! Values that are kept out of the document: `lrm://` stands there, and a file on each node that only root can
-//! read holds the value, with its MD5 in another beside it. `cibsecret` writes them, whoever starts an agent reads them.
+//! Secret parameter values that are stored outside the CIB.
+//!
+//! The CIB holds `lrm://` in place of the value. On each node, a root-only file holds the value,
+//! and a second file holds its MD5 sum. `cibsecret` writes these files, and they are read when an
+//! agent is started.
 
 use std::fs;
 use std::io;
@@ -9,54 +12,47 @@ use md5::{Digest as _, Md5};
 
 use crate::files::{self, Keeping, Owner};
 
-/// What stands in the document for a value that is kept out of it.
+/// The placeholder in the CIB for a secret value.
 pub const MARK: &str = "lrm://";
 
-/// The end of the name of the file that holds the MD5.
+/// The suffix of the file that holds a value's MD5 sum.
 pub const SIGNATURE: &str = ".sign";
 
-/// How often a value that does not fit its signature is read again: it may have been replaced
-/// between the one file and the other, and by the next time they fit.
+/// The number of retries when a value does not match its checksum. The value may have been replaced
+/// between reading the two files.
 const READ_AGAIN: usize = 3;
 
-/// Why a value could not be had or kept.
+/// An error while reading or storing a secret.
 #[derive(Debug, thiserror::Error)]
 pub enum SecretError {
-    /// It is not here.
+    /// The secret does not exist on this node.
     #[error(
         "this node has no secret value for `{parameter}` of {resource} ({}); 'cibsecret sync' on a node that has \
          it brings it here, 'cibsecret set {resource} {parameter} VALUE' makes a new one",
         path.display()
     )]
     Missing {
-        /// The resource.
         resource: String,
-        /// Its parameter.
         parameter: String,
-        /// Where it was looked for.
+        /// The expected path of the secret.
         path: PathBuf,
     },
-    /// It is not what was stored.
+    /// The value does not match its checksum.
     #[error(
         "`{}` does not match its MD5 in `{}{SIGNATURE}`; 'cibsecret set' or 'cibsecret sync' stores it anew",
         path.display(),
         path.display()
     )]
-    Mismatch {
-        /// Where it lies.
-        path: PathBuf,
-    },
-    /// The name of a resource or parameter can't be one of a file.
+    Mismatch { path: PathBuf },
+    /// A resource or parameter name cannot be used as a file name.
     #[error("`{0}` is no name that a resource or parameter can have")]
     Name(String),
-    /// The file system refused.
+    /// An I/O operation failed.
     #[error("`{}` can't be {verb}: {source}", path.display())]
     File {
-        /// Where.
         path: PathBuf,
-        /// "read", "written" or "removed".
+        /// The failed operation: "read", "written" or "removed".
         verb: &'static str,
-        /// Why.
         source: io::Error,
     },
 }
@@ -68,15 +64,15 @@ pub struct Secrets {
 }
 
 impl Secrets {
-    /// Those below a directory.
+    /// Creates a handle for the secrets in `directory`.
     pub fn below(directory: impl Into<PathBuf>) -> Self {
         Self { directory: directory.into() }
     }
 
-    /// Returns the file of a value.
+    /// Returns the path of a secret's file.
     ///
     /// # Errors
-    /// The names would lead elsewhere.
+    /// Returns an error if `resource` or `parameter` is not a safe file name.
     pub fn path(&self, resource: &str, parameter: &str) -> Result<PathBuf, SecretError> {
         for name in [resource, parameter] {
             if !is_name(name) {
@@ -86,10 +82,11 @@ impl Secrets {
         Ok(self.directory.join(resource).join(parameter))
     }
 
-    /// Reads a value; of an instance (`A:0`) that of what it is an instance of, unless it has its own.
+    /// Reads a secret. A clone instance such as `A:0` without its own value falls back to the value
+    /// of `A`.
     ///
     /// # Errors
-    /// It is not here, or not what was stored.
+    /// Returns an error if the secret is missing, unreadable, or does not match its checksum.
     pub fn read(&self, resource: &str, parameter: &str) -> Result<String, SecretError> {
         let mut own = self.read_own(resource, parameter);
         for _again in 0..READ_AGAIN {
@@ -111,11 +108,12 @@ impl Secrets {
             parameter: parameter.to_owned(),
             path,
         };
-        // the signature first: while a value is replaced it names both, and afterwards the new one
+        // Read the checksum file first. It lists both sums while a value is being replaced, and
+        // only the new one afterwards.
         let signature = text(&signature_of(&path))?.unwrap_or_default();
         let value = text(&path)?.ok_or_else(|| missing(path.clone()))?;
         let is_signed = |value: &str| signature.split_whitespace().any(|one| one == sum(value));
-        // an editor, or a shell's echo, has put a line's end behind it
+        // An editor or `echo` may have appended a newline.
         let bare = value.trim_end();
         match (is_signed(&value), is_signed(bare)) {
             (true, _) => Ok(value),
@@ -124,18 +122,15 @@ impl Secrets {
         }
     }
 
-    /// Keeps a value.
-    ///
-    /// # Errors
-    /// The file system refuses.
+    /// Stores a secret and its checksum.
     pub fn write(&self, resource: &str, parameter: &str, value: &str) -> Result<(), SecretError> {
         let path = self.path(resource, parameter)?;
         let failed = |source| SecretError::File { path: path.clone(), verb: "written", source };
         let directory = self.directory.join(resource);
         files::make_directory(&self.directory, 0o700, Owner::Writer).map_err(failed)?;
         files::make_directory(&directory, 0o700, Owner::Writer).map_err(failed)?;
-        // An operation may read at any moment, and would fail if the two did not fit: so both sums
-        // are there while the value is replaced.
+        // An operation may read the secret at any time and would fail on a mismatch, so both sums
+        // are listed while the value is replaced.
         let (signature, new) = (signature_of(&path), sum(value));
         let former = text(&signature)?.unwrap_or_default();
         put(&signature, format!("{new} {former}").trim_end()).map_err(failed)?;
@@ -143,10 +138,7 @@ impl Secrets {
         put(&signature, &new).map_err(failed)
     }
 
-    /// Forgets a value; tells whether there was one.
-    ///
-    /// # Errors
-    /// The file system refuses.
+    /// Removes a secret. Returns `true` if it existed.
     pub fn remove(&self, resource: &str, parameter: &str) -> Result<bool, SecretError> {
         let path = self.path(resource, parameter)?;
         let mut was = false;
@@ -157,15 +149,15 @@ impl Secrets {
                 Err(source) => return Err(SecretError::File { path, verb: "removed", source }),
             }
         }
-        // the resource's directory goes with its last secret, and stays with any other
+        // This removes the resource's directory only if it has no other secrets.
         let _others = fs::remove_dir(self.directory.join(resource));
         Ok(was)
     }
 
-    /// Lets nobody but root read them, whoever could before.
+    /// Makes all secrets readable by root only.
     ///
     /// # Errors
-    /// The file system refuses; the others are corrected all the same.
+    /// Returns the first I/O error, after processing the remaining files.
     pub fn close(&self) -> io::Result<()> {
         let mut outcome = files::restrict(&self.directory, 0o700, Keeping::SECRET);
         for resource in names(&self.directory) {
@@ -177,7 +169,7 @@ impl Secrets {
         outcome
     }
 
-    /// Returns all there are: resource and parameter, sorted.
+    /// Returns the resource and parameter names of all secrets, sorted.
     pub fn all(&self) -> Vec<(String, String)> {
         let mut found = Vec::new();
         for resource in names(&self.directory) {
@@ -188,10 +180,11 @@ impl Secrets {
         found
     }
 
-    /// Puts the values in place of the marks; tells whether there were any.
+    /// Replaces each `lrm://` placeholder with its secret. Returns `true` if there were any
+    /// placeholders.
     ///
     /// # Errors
-    /// The first that is not here; all others are in place.
+    /// Returns the first read error. The other placeholders are still replaced.
     pub fn fill<'a>(
         &self,
         resource: &str,
@@ -210,7 +203,7 @@ impl Secrets {
     }
 }
 
-/// Tells whether a resource or parameter may be called so, and a file after it.
+/// Returns `true` if a resource or parameter name is safe to use as a file name.
 pub fn is_name(name: &str) -> bool {
     !name.is_empty()
         && !name.starts_with('.')
@@ -224,12 +217,12 @@ fn signature_of(path: &Path) -> PathBuf {
     name.into()
 }
 
-/// The MD5 of a value, in hexadecimal digits.
+/// Returns the MD5 sum of a value in hexadecimal.
 fn sum(value: &str) -> String {
     Md5::digest(value.as_bytes()).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Reads a file; none when it is not there.
+/// Reads a file, or returns `None` if it does not exist.
 fn text(path: &Path) -> Result<Option<String>, SecretError> {
     match fs::read_to_string(path) {
         Ok(text) => Ok(Some(text)),

@@ -1,4 +1,4 @@
-//! Copies of files, from which they are written again after somebody has deleted them.
+//! Keeps copies of files in order to restore them if they are deleted.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata, OpenOptions};
@@ -8,14 +8,14 @@ use std::path::{Path, PathBuf};
 
 use crate::files::{self, Owner};
 
-/// A larger file is held open instead of being read.
+/// The maximum size of a file that is copied into memory. A larger file is held open instead.
 const IN_MEMORY_MAX: u64 = 64 << 10;
 
-/// Watches single files and whole directories.
+/// Watches individual files and whole directories, and restores them after a deletion.
 ///
-/// A single file is restored whenever it is missing. Files come and go in a directory, so they are restored only if
-/// the directory itself was deleted. Nothing is restored before the second check that misses it: an editor that saves
-/// a file, or an `rm -r`, has finished by then.
+/// An individual file is restored whenever it is missing. Files in a watched directory may be
+/// deleted legitimately, so they are restored only if the directory itself was deleted. A path must
+/// be missing in two consecutive checks, which gives an editor or `rm -r` time to finish.
 #[derive(Debug)]
 pub struct SpareCopies {
     files: BTreeMap<PathBuf, Option<Copy>>,
@@ -25,7 +25,7 @@ pub struct SpareCopies {
 /// The result of [`SpareCopies::check`].
 #[derive(Debug, Default)]
 pub struct Report {
-    /// The files and directories that were written again.
+    /// The files and directories that were restored.
     pub restored: Vec<PathBuf>,
     /// The paths that could not be restored. The next check retries them.
     pub failed: Vec<(PathBuf, io::Error)>,
@@ -35,7 +35,7 @@ pub struct Report {
 struct Copy {
     metadata: Metadata,
     content: Content,
-    /// The owners and permissions of the directories above it, the nearest first.
+    /// The metadata of the file's ancestor directories, nearest first.
     parents: Vec<Metadata>,
     was_missing: bool,
 }
@@ -49,14 +49,15 @@ enum Content {
 #[derive(Debug)]
 struct Tree {
     path: PathBuf,
-    /// Held open, so that a new directory cannot get the same inode.
+    /// The directory, held open so that a new directory cannot reuse its inode number.
     directory: Option<File>,
     files: BTreeMap<PathBuf, Copy>,
     was_missing: bool,
 }
 
 impl SpareCopies {
-    /// Watches these paths, from the first check at which each exists.
+    /// Creates a watcher for these paths. Each path is protected from the first check at which it
+    /// exists.
     pub fn new(files: Vec<PathBuf>, directories: Vec<PathBuf>) -> Self {
         let tree =
             |path| Tree { path, directory: None, files: BTreeMap::new(), was_missing: false };
@@ -126,7 +127,8 @@ impl Tree {
     fn update(&mut self) {
         let mut present = BTreeMap::new();
         list(&self.path, &mut present);
-        // A file is forgotten at the second check that misses it, because the directory may be about to follow.
+        // A file is forgotten only when a second check misses it, because the whole directory may
+        // be in the middle of being deleted.
         self.files.retain(|path, copy| {
             let is_missing = !present.contains_key(path);
             !(std::mem::replace(&mut copy.was_missing, is_missing) && is_missing)
@@ -141,7 +143,7 @@ impl Tree {
     }
 }
 
-/// Adds the regular files below a directory.
+/// Recursively adds the regular files in a directory to `found`.
 fn list(directory: &Path, found: &mut BTreeMap<PathBuf, Metadata>) {
     for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
         match entry.metadata() {
@@ -179,7 +181,7 @@ impl Copy {
             set_owner_and_mode(parent, was)?;
         }
         let draft = files::draft_of(path);
-        // A link does not replace a file that somebody has written meanwhile.
+        // Unlike a rename, a link does not replace a file that was written in the meantime.
         let written = self.write(&draft).and_then(|()| match fs::hard_link(&draft, path) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
             linked => linked,
@@ -252,7 +254,7 @@ mod tests {
         copies.check();
         fs::remove_file(directory.join("db/old")).unwrap();
         assert!(copies.check().restored.is_empty() && copies.check().restored.is_empty());
-        // A check falls into the removal, and another program then makes the directory again.
+        // A check runs during the removal, and another program then recreates the directory.
         fs::remove_file(directory.join("db/password")).unwrap();
         copies.check();
         fs::remove_dir_all(&directory).unwrap();

@@ -1,18 +1,18 @@
-//! This machine's local time.
+//! The local time zone of this machine.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use jiff::tz::TimeZone;
 
-/// Where zones are kept; TZDIR is of no use to a daemon.
+/// The directory of the time zone database. `TZDIR` is ignored, because a daemon has no use for it.
 const ZONES: &str = "/usr/share/zoneinfo";
 
-/// Returns the zone of local time as the C library has it: what `TZ` names (a file of the zone
-/// database, or a rule of POSIX), else `/etc/localtime`, else UTC.
+/// Returns the local time zone as the C library determines it: from `TZ` (a zone name or a POSIX
+/// rule), else from `/etc/localtime`, else UTC.
 ///
-/// jiff's own search of the system's zone reads all directories of the database first, which takes
-/// as long as a small plan.
+/// jiff's own lookup is avoided because it first scans the whole zone database, which takes as long
+/// as computing a small plan.
 pub fn local_zone() -> TimeZone {
     let named = std::env::var("TZ").ok();
     find(named.as_deref(), Path::new("/etc/localtime"))
@@ -24,7 +24,7 @@ fn find(named: Option<&str>, default: &Path) -> TimeZone {
     if name.is_empty() {
         return TimeZone::UTC;
     }
-    // an absolute path stays what it is when it is joined
+    // If `name` is an absolute path, `join` returns it unchanged.
     let file: PathBuf = Path::new(ZONES).join(name);
     read(&file).or_else(|| TimeZone::posix(name).ok()).unwrap_or(TimeZone::UTC)
 }
@@ -64,7 +64,7 @@ mod tests {
     #[test]
     fn a_file_of_the_database_counts() {
         let file = Path::new("/usr/share/zoneinfo/Europe/Berlin");
-        // a machine without the database has nothing to read
+        // On a machine without the zone database, the result is UTC.
         let expected = if file.exists() { 7200 } else { 0 };
         for named in ["Europe/Berlin", ":Europe/Berlin", "/usr/share/zoneinfo/Europe/Berlin"] {
             let zone = find(Some(named), Path::new("/none"));

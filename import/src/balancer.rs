@@ -1,4 +1,4 @@
-//! Virtual servers with their real servers, as `pcs director create` takes them.
+//! Converts imported virtual servers and their real servers to `pcs director create` commands.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -6,14 +6,14 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use crate::plan::{Command, Kind, Place, Plan, quote};
 use crate::service::is_ip;
 
-/// How a real server is checked.
+/// The health check of a real server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Check {
-    /// The check as `check=` has it.
+    /// The value for `check=`.
     pub(crate) what: String,
-    /// Where it goes, if that is not the server's port.
+    /// The port to check, if it differs from the server's port.
     pub(crate) port: Option<String>,
-    /// Its options.
+    /// The director options that this check requires.
     pub(crate) options: Vec<(&'static str, String)>,
 }
 
@@ -23,7 +23,8 @@ impl Check {
     }
 }
 
-/// Returns the check of one page. Blanks and quotes are encoded, because options can follow the path.
+/// Returns the `check=` value for one HTTP page. Spaces and quotes are percent-encoded, because
+/// options can follow the path.
 pub(crate) fn page(scheme: &str, path: &str) -> String {
     let slash = if path.starts_with('/') { "" } else { "/" };
     let path = path.replace(' ', "%20").replace('"', "%22").replace('\'', "%27");
@@ -40,7 +41,7 @@ pub(crate) struct Server {
     pub(crate) check: Check,
 }
 
-/// The options of a director in the order in which they are shown.
+/// The order in which director options appear in the generated command.
 const ORDER: [&str; 21] = [
     "scheduler",
     "forward",
@@ -68,7 +69,7 @@ const ORDER: [&str; 21] = [
 const SCHEDULERS: [&str; 11] =
     ["rr", "wrr", "lc", "wlc", "sh", "dh", "lblc", "lblcr", "sed", "nq", "mh"];
 
-/// What an answer must be like, with the kinds of checks that look at it.
+/// The options that constrain a check's response, each with the kinds of check that it applies to.
 const ANSWERS: [(&str, &[&str]); 4] = [
     ("virtualhost", &["http", "https"]),
     ("status", &["http", "https"]),
@@ -76,14 +77,14 @@ const ANSWERS: [(&str, &[&str]); 4] = [
     ("expect", &["http", "https", "smtp", "command"]),
 ];
 
-/// Where checks go that say nothing else.
+/// The default port of each kind of check.
 const PORTS: [(&str, &str); 4] = [("http", "80"), ("https", "443"), ("smtp", "25"), ("dns", "53")];
 
 /// A virtual server with its real servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct VirtualServer {
     pub(crate) place: Place,
-    /// The name that its resource gets, if nothing else has it.
+    /// The preferred id of the resource.
     pub(crate) name: String,
     /// `IP:PORT`, or `fwmark:N`.
     pub(crate) address: String,
@@ -91,7 +92,8 @@ pub(crate) struct VirtualServer {
     pub(crate) servers: Vec<Server>,
 }
 
-/// Has the directors tell each other of their connections, as the old programs did; the files of both nodes say it.
+/// Adds a resource that synchronises connections between the directors. Does nothing if it was
+/// already added, because the files of both nodes can request it.
 pub(crate) fn copy_connections(interface: Option<&str>, id: Option<&str>, plan: &mut Plan) {
     const AGENT: &str = "ocf:systole:connections";
     if plan.commands.iter().any(|command| command.argv().iter().any(|word| word == AGENT)) {
@@ -106,25 +108,25 @@ pub(crate) fn copy_connections(interface: Option<&str>, id: Option<&str>, plan: 
 }
 
 impl VirtualServer {
-    /// Sets an option.
     pub(crate) fn set(&mut self, name: &'static str, value: impl Into<String>) {
         self.options.retain(|(known, _)| *known != name);
         self.options.push((name, value.into()));
     }
 
-    /// Returns an option.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.options.iter().find(|(known, _)| *known == name).map(|(_, value)| value.as_str())
     }
 
-    /// Returns the address without the port; none for a firewall mark.
+    /// Returns the IP address without the port, or `None` for a firewall mark.
     pub(crate) fn ip(&self) -> Option<&str> {
         let (ip, _) = self.address.rsplit_once(':').filter(|(ip, _)| *ip != "fwmark")?;
         Some(ip.trim_matches(['[', ']']))
     }
 
-    /// Adds the resource. It joins the group of its address; with a firewall mark for an address, `group`. Says whether
-    /// there was enough for one.
+    /// Adds the commands that create the director. Returns `false` if the virtual server was
+    /// skipped as incomplete or invalid.
+    ///
+    /// The director joins the group of its address, or `group` if it uses a firewall mark.
     pub(crate) fn create(&self, group: Option<&str>, plan: &mut Plan) -> bool {
         plan.at(&self.place);
         if self.servers.is_empty() {
@@ -159,13 +161,15 @@ impl VirtualServer {
         true
     }
 
-    /// Makes one check and one set of options of those of all servers; returns the check if it is the same for all.
+    /// Merges the check options of all servers into the director's options. Returns the check if
+    /// all servers use the same one.
     fn common_check(&mut self, plan: &mut Plan) -> Option<String> {
         let is_mark = self.ip().is_none();
         let virtual_port = self.address.rsplit(':').next().unwrap_or_default();
         for server in &mut self.servers {
             if is_mark {
-                // packets go to the port that they were sent to; this one is only for the check
+                // With a firewall mark, packets keep their destination port, so this port is only
+                // used for the check.
                 server.port = server.check.port.take().or(server.port.take());
                 let kind = server.check.what.split(':').next().unwrap_or_default();
                 if server.port.is_none() {
@@ -193,7 +197,7 @@ impl VirtualServer {
         }
         let all: Vec<_> = self.servers.iter().flat_map(|s| s.check.options.clone()).collect();
         for (name, value) in all {
-            // the first server may have a check without some of them
+            // The first server's options take precedence, but its check may lack some of them.
             if self.get(name).is_none() || first.options.contains(&(name, value.clone())) {
                 self.set(name, value);
             }
@@ -202,8 +206,8 @@ impl VirtualServer {
         is_one.then_some(first.what)
     }
 
-    /// Makes a requirement that all servers have in common an option of the director. If it differs, each HTTP check
-    /// keeps its own.
+    /// Moves each response requirement that all servers share to the director's options. If a
+    /// requirement differs between servers, each HTTP check keeps its own.
     fn agree_on_answers(&mut self, plan: &mut Plan) {
         for (name, kinds) in ANSWERS {
             let place = self.place.clone();
@@ -242,7 +246,7 @@ impl VirtualServer {
         }
     }
 
-    /// Keeps the first of the servers that have the same address and port.
+    /// Removes servers with the same address and port as an earlier one.
     fn remove_repeated_servers(&mut self, plan: &mut Plan) {
         let mut seen = BTreeSet::new();
         self.servers.retain(|server| {
@@ -258,7 +262,8 @@ impl VirtualServer {
         });
     }
 
-    /// Servers that get packets as they are get them for the port that they were sent to, whatever the old file says.
+    /// Replaces the servers' ports with the virtual port, because direct routing and tunnelling do
+    /// not translate ports.
     fn keep_port(&mut self, plan: &mut Plan) {
         let port = self.address.rsplit(':').next().unwrap_or_default().to_owned();
         let mut differs = |who: &str| {
@@ -268,7 +273,7 @@ impl VirtualServer {
         };
         for server in &mut self.servers {
             if let Some(own) = server.port.take_if(|own| *own != port) {
-                // it was checked there all the same
+                // The old program still checked the configured port.
                 server.check.port.get_or_insert(own);
                 differs(&server.ip);
             }
@@ -283,7 +288,7 @@ impl VirtualServer {
         }
     }
 
-    /// Leaves out what a director does not have.
+    /// Drops or adjusts the options that a director does not support.
     fn fit(&mut self, plan: &mut Plan) {
         let place = self.place.clone();
         let mut left = |name: &str, why: &str| {
@@ -339,14 +344,14 @@ impl Server {
             }
         }
         if has_check {
-            // the last part: it may have commas
+            // The check must come last because it may contain commas.
             text.push_str(&format!(",check={}", self.check.what));
         }
         text
     }
 }
 
-/// Writes the length of a prefix as a mask; IPv4 has masks already.
+/// Converts a prefix length to a netmask. Returns `None` if the text is not a prefix length.
 fn netmask(length: &str) -> Option<String> {
     let length: u32 = length.parse().ok()?;
     match length {

@@ -1,4 +1,4 @@
-//! Tells which of the formats a file has: by its name, else by its words.
+//! Detects the format of a file from its name and content.
 
 use crate::base_name;
 use crate::crmsh::objects::without_prompt;
@@ -20,9 +20,9 @@ pub enum Format {
     Keepalived,
     /// Piranha's lvs.cf.
     Piranha,
-    /// The text of `crm configure show`.
+    /// The output of `crm configure show`.
     Crmsh,
-    /// A script that one of the others calls.
+    /// A script that one of the configuration files refers to.
     Script,
 }
 
@@ -52,7 +52,7 @@ const KEEPALIVED: [&str; 13] = [
     "virtual_router_id",
 ];
 const CRMSH: [&str; 22] = [
-    // Heartbeat has it, too: other lines decide
+    // `node` is also a Heartbeat directive, so other lines must decide the format.
     "node",
     "bundle",
     "rsc_ticket",
@@ -99,12 +99,12 @@ const PIRANHA: [&str; 9] = [
 ];
 
 impl Format {
-    /// Returns the format that the name of a file stands for.
+    /// Returns the format that a well-known file name implies.
     pub(crate) fn by_name(name: &str) -> Option<Self> {
         NAMES.iter().find(|(known, _)| *known == base_name(name)).map(|(_, format)| *format)
     }
 
-    /// Returns the name of the format for a remark.
+    /// Returns the format's name for use in remarks.
     pub(crate) fn title(self) -> &'static str {
         match NAMES.iter().find(|(_, format)| *format == self) {
             Some((_, Self::Crmsh)) => "the text of 'crm configure show'",
@@ -113,7 +113,8 @@ impl Format {
         }
     }
 
-    /// Tells the format of a file; none when it is none of them. The name decides, unless no line fits that format.
+    /// Detects the format of a file, or returns `None` if it is unknown. The file name decides,
+    /// unless no line matches that format.
     pub(crate) fn of(name: &str, lines: &[Line]) -> Option<Self> {
         if lines.first().is_some_and(|line| line.text.starts_with("#!")) || name.ends_with(".sh") {
             return Some(Self::Script);
@@ -131,7 +132,7 @@ impl Format {
         for line in lines {
             let text = without_comment(&line.text, &['#', '!']);
             let opens = text.matches('{').count();
-            // a line in a block may look like a line of a format that has no blocks
+            // A line inside a block may resemble a line of a format without blocks.
             let is_in_block = depth > 0 || text.trim_end().ends_with('{');
             depth = (depth + opens).saturating_sub(text.matches('}').count());
             let formats = formats_of(&line.text);
@@ -142,7 +143,7 @@ impl Format {
         }
         let count =
             |format| claims.iter().find(|(known, _)| *known == format).map_or(0, |claim| claim.1);
-        // Lines with addresses are all that tells haresources, and keepalived has such lines, too.
+        // haresources is recognized only by lines with addresses, which keepalived.conf also has.
         let is_keepalived = count(Self::Keepalived) > 0;
         let claims =
             claims.iter().filter(|(format, _)| !is_keepalived || *format != Self::HaResources);
@@ -152,7 +153,7 @@ impl Format {
     }
 }
 
-/// Splits the lines of Heartbeat's three files where people publish them as one.
+/// Splits a file that concatenates ha.cf, haresources and authkeys, as published examples often do.
 pub(crate) fn apart(name: &str, format: Format, lines: Vec<Line>) -> Vec<(Format, Vec<Line>)> {
     const PARTS: [Format; 3] = [Format::HaCf, Format::HaResources, Format::AuthKeys];
     if Format::by_name(name).is_some() || !PARTS.contains(&format) {
@@ -163,7 +164,8 @@ pub(crate) fn apart(name: &str, format: Format, lines: Vec<Line>) -> Vec<(Format
     let mut continues = false;
     let own_part = |at: usize| {
         let claims = formats_of(&continued(&lines[at..]));
-        // a directive may have an address behind it, as a line of haresources has
+        // ha.cf is tried first, because a directive followed by an address also resembles a
+        // haresources line.
         PARTS.into_iter().find(|part| claims.contains(part))
     };
     let mut formats = Vec::new();
@@ -183,7 +185,7 @@ pub(crate) fn apart(name: &str, format: Format, lines: Vec<Line>) -> Vec<(Format
     parts
 }
 
-/// Returns a line with those that continue it.
+/// Joins the first line with its continuation lines.
 fn continued(lines: &[Line]) -> String {
     let mut text = String::new();
     for line in lines {
@@ -196,7 +198,7 @@ fn continued(lines: &[Line]) -> String {
     text
 }
 
-/// Returns the formats in which a line makes sense.
+/// Returns the formats in which a line is valid.
 fn formats_of(line: &str) -> Vec<Format> {
     let line = without_prompt(line).trim();
     if line.is_empty() || line.starts_with('#') || line.starts_with('!') {

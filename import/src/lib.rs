@@ -1,7 +1,8 @@
-//! Reads the files of Heartbeat, ldirectord, keepalived, Piranha and crmsh, and says which `pcs` commands give
-//! the same service.
+//! Converts the configuration files of Heartbeat, ldirectord, keepalived, Piranha and crmsh to
+//! equivalent `pcs` commands.
 //!
-//! Text in, commands and remarks out. A line that is not taken over has a remark with its number.
+//! The input is text, and the output is a list of commands and remarks. Each line that is not
+//! converted gets a remark with its line number.
 
 mod balancer;
 mod crmsh;
@@ -24,18 +25,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use text::Line;
 
-/// A file as the caller has it.
+/// An input file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Source {
-    /// Its name, for remarks and to tell its format.
+    /// The file name, used in remarks and to detect the format.
     pub name: String,
-    /// The node that it is from, where each node has a file of its own.
+    /// The node that the file comes from, if each node has its own file.
     pub node: Option<String>,
-    /// What is in it.
     pub bytes: Vec<u8>,
 }
 
-/// A file in lines.
+/// An input file, split into lines, with its detected format.
 #[derive(Clone, Debug)]
 pub(crate) struct File {
     pub(crate) name: String,
@@ -49,7 +49,7 @@ impl File {
         Place { file: self.name.clone(), line }
     }
 
-    /// The name without its directory.
+    /// Returns the file name without its directory.
     fn base_name(&self) -> &str {
         base_name(&self.name)
     }
@@ -59,27 +59,28 @@ fn base_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-/// Names of nodes by their addresses.
+/// A map from addresses to node names.
 type Names = BTreeMap<String, String>;
 
-/// Names of the files that people have in one directory.
+/// The well-known configuration file names to look for in a directory.
 pub const FILE_NAMES: [&str; 6] =
     ["ha.cf", "haresources", "authkeys", "ldirectord.cf", "keepalived.conf", "lvs.cf"];
 
-/// Returns the lines of a file, unless the import would refuse it.
+/// Returns the lines of a file, or `None` if it exceeds the input limits.
 fn lines_within_limits(source: &Source) -> Option<Vec<Line>> {
     limits::check_text(&text::decode(&source.bytes).0, &mut { limits::LINES_MAX }).ok()?;
     let lines = text::lines(&source.name, &source.bytes, &mut Plan::default());
     limits::check_nesting(&lines, &mut 0).ok().map(|()| lines)
 }
 
-/// Says whether a file is a script whose text the import can read.
+/// Returns `true` if a file starts with `#!` and is text within the input limits.
 pub fn is_script(source: &Source) -> bool {
     source.bytes.starts_with(b"#!")
         && limits::check_text(&text::decode(&source.bytes).0, &mut { limits::LINES_MAX }).is_ok()
 }
 
-/// Returns the paths of scripts that a file names and whose text tells what they become.
+/// Returns the paths of the scripts that a keepalived file refers to. The import needs their text
+/// to classify them.
 pub fn scripts_of(source: &Source) -> Vec<String> {
     let lines = lines_within_limits(source).unwrap_or_default();
     match Format::of(&source.name, &lines) {
@@ -88,7 +89,7 @@ pub fn scripts_of(source: &Source) -> Vec<String> {
     }
 }
 
-/// Returns the paths of the files that one includes; their names may have a `*`.
+/// Returns the paths of the files that `source` includes. They may contain `*`.
 pub fn included_by(source: &Source) -> Vec<String> {
     let lines = lines_within_limits(source).unwrap_or_default();
     match Format::of(&source.name, &lines) {
@@ -99,7 +100,7 @@ pub fn included_by(source: &Source) -> Vec<String> {
     }
 }
 
-/// Returns the path of a file that is named in another one.
+/// Resolves the path `written` relative to the directory of `file`.
 pub(crate) fn beside(file: &str, written: &str) -> String {
     match file.rsplit_once('/').filter(|_| !written.starts_with('/')) {
         Some((folder, _)) => format!("{folder}/{written}"),
@@ -107,7 +108,7 @@ pub(crate) fn beside(file: &str, written: &str) -> String {
     }
 }
 
-/// Says whether a name is one that a pattern with a `*` means.
+/// Returns `true` if `name` matches `pattern`, which may contain one `*`.
 pub fn is_meant(pattern: &str, name: &str) -> bool {
     match pattern.split_once('*') {
         Some((start, end)) => {
@@ -117,7 +118,8 @@ pub fn is_meant(pattern: &str, name: &str) -> bool {
     }
 }
 
-/// Splits the files into lines. The error is the place and the reason of a refusal.
+/// Splits the files into lines. If a limit is exceeded, returns the location and reason as an
+/// error.
 fn read_lines(sources: &[Source], plan: &mut Plan) -> Result<Vec<Vec<Line>>, (Place, String)> {
     let (mut bytes, mut lines_left) = (0, limits::LINES_MAX);
     let mut all = Vec::new();
@@ -138,7 +140,8 @@ fn read_lines(sources: &[Source], plan: &mut Plan) -> Result<Vec<Vec<Line>>, (Pl
     Ok(all)
 }
 
-/// Reads the files and tells their formats. The error is the place and the reason of a refusal.
+/// Splits the files into lines and detects their formats. If a limit is exceeded, returns the
+/// location and reason as an error.
 fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (Place, String)> {
     let all = sources.iter().zip(read_lines(sources, plan)?);
     let all: Vec<_> =
@@ -174,7 +177,7 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (Place, 
             {
                 plan.say(Kind::Guessed, &place, format!("read as {}", format.title()));
             }
-            // all nodes have the same copy of these files
+            // These files are identical on all nodes, so copies are skipped.
             let is_shared = matches!(format, Format::HaResources | Format::Piranha | Format::Crmsh);
             if is_shared && !seen.insert(text::without_layout(&lines)) {
                 plan.say(Kind::Left, &place, "is a copy of an earlier file");
@@ -191,7 +194,7 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (Place, 
     Ok(files)
 }
 
-/// Returns the commands that give the service of these files.
+/// Converts the given files to a plan of `pcs` commands and remarks.
 pub fn import(sources: &[Source], facts: &Facts) -> Plan {
     let mut plan = Plan::new(facts);
     let names = &facts.names;

@@ -1,25 +1,25 @@
-//! Limits of the input. Input that exceeds one is refused as a whole.
+//! Limits on the size of an import. Input that exceeds a limit is rejected as a whole.
 
 use crate::text::{Line, without_comment};
 
-/// The size of all files together.
+/// The maximum total size of all files.
 pub const BYTES_MAX: usize = 16 << 20;
-/// The number of files, with included files and scripts.
+/// The maximum number of files, counting included files and scripts.
 pub const FILES_MAX: usize = 1_000;
-/// The number of lines of all files together.
+/// The maximum total number of lines.
 pub(crate) const LINES_MAX: usize = 1_000_000;
-/// The size of a line together with the lines that continue it.
+/// The maximum size of a line, including its continuation lines.
 pub(crate) const LINE_BYTES_MAX: usize = 64 << 10;
-/// The number of lines that continue a line.
+/// The maximum number of continuation lines of one line.
 const CONTINUATIONS_MAX: usize = 10_000;
-/// The number of blocks that are open at once.
+/// The maximum nesting depth of blocks.
 const NESTING_MAX: usize = 32;
-/// The number of commands in the result.
+/// The maximum number of commands in the result.
 pub(crate) const COMMANDS_MAX: usize = 100_000;
-/// The size of the commands and remarks in memory.
+/// The maximum memory size of the commands and remarks.
 pub(crate) const RESULT_BYTES_MAX: usize = 256 << 20;
 
-/// A line number (0 for the whole file) and the reason why the file is refused.
+/// A line number (0 for the whole file) and the reason why the file is rejected.
 pub(crate) type Excess = (usize, String);
 
 /// Checks the text of a file, and subtracts its lines from `lines_left`.
@@ -50,13 +50,14 @@ pub(crate) fn check_text(text: &str, lines_left: &mut usize) -> Result<(), Exces
     Ok(())
 }
 
-/// Returns the reason for a line that is longer than [`LINE_BYTES_MAX`].
+/// Returns the error message for a line that is longer than [`LINE_BYTES_MAX`].
 pub(crate) fn long_line() -> String {
     let kibibytes = LINE_BYTES_MAX >> 10;
     format!("exceeds the limit of {kibibytes} KiB for a line with the lines that continue it")
 }
 
-/// Checks how deeply blocks are nested. `depth` counts the open blocks, also those of earlier files.
+/// Checks the nesting depth of blocks. `depth` counts the open blocks, including those of earlier
+/// files.
 pub(crate) fn check_nesting(lines: &[Line], depth: &mut usize) -> Result<(), Excess> {
     for line in lines {
         for c in without_comment(&line.text, &['#', '!']).chars() {

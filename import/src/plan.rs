@@ -1,16 +1,17 @@
-//! What an import gives: commands in their order, and remarks about lines of the old files.
+//! The result of an import: an ordered list of commands, and remarks about lines of the input
+//! files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::limits::{COMMANDS_MAX, RESULT_BYTES_MAX};
 
-/// A line of an old file.
+/// A location in an input file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Place {
-    /// The file as the caller named it.
+    /// The file name as given by the caller.
     pub file: String,
-    /// The line, from 1; 0 for the file as a whole.
+    /// The line number, starting at 1, or 0 for the whole file.
     pub line: usize,
 }
 
@@ -23,29 +24,29 @@ impl fmt::Display for Place {
     }
 }
 
-/// What a remark is about, the most important first.
+/// The category of a remark, in descending order of importance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
-    /// Something that may matter was not understood.
+    /// A setting that may matter was not understood.
     Unread,
-    /// A person must do or decide this.
+    /// The user must do or decide something.
     Todo,
-    /// This has no counterpart, or the cluster does it by itself.
+    /// A setting was skipped because it has no equivalent or the cluster handles it automatically.
     Left,
-    /// A mistake was read as what was meant.
+    /// A mistake in the input was corrected.
     Corrected,
-    /// The service is the same, but something about it differs.
+    /// A setting was imported but behaves differently.
     Differs,
-    /// The name of a file does not tell its format.
+    /// The file's format was guessed from its content.
     Guessed,
 }
 
 impl Kind {
-    /// Every kind, in the order in which they are shown.
+    /// All kinds, in display order.
     pub const ALL: [Self; 6] =
         [Self::Unread, Self::Todo, Self::Left, Self::Corrected, Self::Differs, Self::Guessed];
 
-    /// Returns the word for programs.
+    /// Returns the machine-readable name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Unread => "unread",
@@ -69,38 +70,36 @@ impl Kind {
     }
 }
 
-/// What there is to say about a line of an old file.
+/// A message for the user about a line of an input file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Remark {
-    /// What it is about.
     pub kind: Kind,
-    /// The line.
     pub place: Place,
-    /// The remark. It has no secrets in it.
+    /// The message, which contains no secrets.
     pub text: String,
 }
 
-/// A word of a command.
+/// One argument of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Word {
     text: String,
-    /// The shell variable that stands for the value where the command is shown.
+    /// The shell variable that replaces a secret value when the command is printed.
     variable: Option<String>,
 }
 
-/// What a command changes.
+/// The part of the setup that a command changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
-    /// It forms the cluster.
+    /// The command forms the cluster.
     Hosts,
-    /// It is a setting of the whole cluster, which counts for resources of others, too.
+    /// The command changes a cluster-wide setting, which also affects unrelated resources.
     Cluster,
-    /// It is part of the service.
+    /// The command configures the imported service.
     Service,
 }
 
 impl Scope {
-    /// Every scope in the order of the commands, with its title.
+    /// All scopes in the order of their commands, each with its heading.
     const TITLES: [(Self, &str); 3] = [
         (Self::Hosts, "# Form the cluster:"),
         (
@@ -111,25 +110,25 @@ impl Scope {
     ];
 }
 
-/// A `pcs` command, or a `cibadmin` command that adds an element in XML.
+/// A `pcs` command, or a `cibadmin` command that adds an XML element.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
     words: Vec<Word>,
-    /// What it changes.
     pub scope: Scope,
     program: &'static str,
-    /// The line that the command comes from.
+    /// The input line from which the command was generated.
     place: Place,
 }
 
 impl Command {
-    /// Begins a command with the words of a text.
+    /// Creates a `pcs` command from the whitespace-separated words of `text`.
     pub(crate) fn new(text: &str) -> Self {
         let (words, place) = (Vec::new(), Place::default());
         Self { words, scope: Scope::Service, program: "pcs", place }.words(text.split_whitespace())
     }
 
-    /// Makes a command that adds an element, written as `xml`, to a section of the configuration.
+    /// Creates a `cibadmin` command that adds an element to a section of the CIB. `xml` is the
+    /// element's source text.
     pub(crate) fn for_xml(section: &str, element: &cib::Element, xml: &str) -> Self {
         let has_secret = element.descendants().any(|pair| {
             is_secret(pair.get("name").unwrap_or_default(), pair.get("value").unwrap_or_default())
@@ -149,7 +148,7 @@ impl Command {
         Some((&section.text, xml))
     }
 
-    /// Returns the first `N` words; missing ones are empty.
+    /// Returns the first `N` words, padded with empty strings.
     fn head<const N: usize>(&self) -> [&str; N] {
         std::array::from_fn(|at| self.words.get(at).map_or("", |word| word.text.as_str()))
     }
@@ -175,35 +174,33 @@ impl Command {
         }
     }
 
-    /// Replaces the secrets of this command in a text.
+    /// Masks this command's secret values in `text`.
     fn without_secrets(&self, text: &str) -> String {
         let secrets = self.words.iter().filter(|word| word.variable.is_some());
         let values = secrets.filter_map(|word| word.text.split_once('=')).map(|(_, value)| value);
         values.fold(text.to_owned(), |text, value| text.replace(value, "***"))
     }
 
-    /// Begins a command that forms the cluster.
+    /// Creates a command that forms the cluster.
     pub(crate) fn for_hosts(text: &str) -> Self {
         Self { scope: Scope::Hosts, ..Self::new(text) }
     }
 
-    /// Begins a command for a setting of the whole cluster.
+    /// Creates a command that changes a cluster-wide setting.
     pub(crate) fn for_cluster(text: &str) -> Self {
         Self { scope: Scope::Cluster, ..Self::new(text) }
     }
 
-    /// Adds a word.
     pub(crate) fn word(mut self, text: impl Into<String>) -> Self {
         self.words.push(Word { text: text.into(), variable: None });
         self
     }
 
-    /// Adds words.
     pub(crate) fn words<T: Into<String>>(self, words: impl IntoIterator<Item = T>) -> Self {
         words.into_iter().fold(self, Self::word)
     }
 
-    /// Adds `name=value`. A value that is or holds a secret is never shown.
+    /// Appends `name=value`. A value that contains a secret is printed as a shell variable.
     pub(crate) fn option(mut self, name: &str, value: impl Into<String>) -> Self {
         let value = value.into();
         let variable = is_secret(name, &value).then(|| {
@@ -215,7 +212,7 @@ impl Command {
         self
     }
 
-    /// Returns a name of a shell variable that no other word of this command has.
+    /// Makes `name` a valid shell variable name that is unique within this command.
     fn free_variable(&self, name: String) -> String {
         let start = if name.starts_with(|c: char| c.is_ascii_digit()) { "_" } else { "" };
         let taken = |name: &String| self.variables().any(|known| known == name);
@@ -228,12 +225,12 @@ impl Command {
         free
     }
 
-    /// Makes a new resource the last member of a group.
+    /// Appends the arguments that add a new resource to the end of a group.
     pub(crate) fn in_group(self, group: &str) -> Self {
         self.words(["group", group, "--future"])
     }
 
-    /// Adds options.
+    /// Appends a `name=value` word for each option.
     pub(crate) fn options<N: AsRef<str>, V: Into<String>>(
         self,
         options: impl IntoIterator<Item = (N, V)>,
@@ -243,17 +240,18 @@ impl Command {
             .fold(self, |command, (name, value)| command.option(name.as_ref(), value))
     }
 
-    /// Returns this command with `--force`.
+    /// Returns a copy of this command with `--force`.
     pub fn forced(&self) -> Self {
         self.clone().word("--force")
     }
 
-    /// Returns the words behind `pcs`, secrets among them.
+    /// Returns the arguments after the program name, including secrets.
     pub fn argv(&self) -> Vec<String> {
         self.words.iter().map(|word| word.text.clone()).collect()
     }
 
-    /// Splits the options `name=value` by their names into two commands; none where nothing is left to set.
+    /// Splits the command in two, dividing its `name=value` options by `is_first`. A half without
+    /// options is `None`.
     pub fn split(&self, is_first: impl Fn(&str) -> bool) -> [Option<Self>; 2] {
         [true, false].map(|wanted| {
             let fits = |word: &&Word| {
@@ -265,7 +263,7 @@ impl Command {
         })
     }
 
-    /// Returns the line for a shell; a variable stands for each secret.
+    /// Formats the command as a shell line, with a variable in place of each secret.
     pub fn shown(&self) -> String {
         let mut line = self.program.to_owned();
         for word in &self.words {
@@ -285,25 +283,25 @@ impl Command {
     }
 }
 
-/// The option of `cibadmin` for an element.
+/// The `cibadmin` option that passes an XML element.
 const XML_TEXT: &str = "--xml-text=";
 
-/// Replaces the characters that the name of a shell variable cannot have.
+/// Replaces characters that are invalid in a shell variable name with underscores.
 fn variable_name(text: &str) -> String {
     text.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect()
 }
 
-/// Says whether a value must not be shown: a password, a key, or a command line with one in it.
+/// Returns `true` if a value is or contains a password or key.
 fn is_secret(name: &str, value: &str) -> bool {
     model::secret::mask(name, value, false) != value
 }
 
-/// Says whether a command line or an address has a password in it.
+/// Returns `true` if a command line or URL contains a password.
 pub(crate) fn has_secret(line: &str) -> bool {
     is_secret("", line)
 }
 
-/// Writes a word for a shell.
+/// Quotes a word for the shell if necessary.
 pub(crate) fn quote(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "@%+=:,./-_".contains(c);
     if !text.is_empty() && text.chars().all(plain) {
@@ -318,90 +316,93 @@ pub(crate) fn quote(text: &str) -> String {
     }
 }
 
-/// What is known besides the files.
+/// Information about the target host and cluster that supplements the input files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Facts {
-    /// Names of nodes by their addresses.
+    /// A map from addresses to node names.
     pub names: BTreeMap<String, String>,
-    /// Whether the cluster is there already.
+    /// `true` if the cluster already exists.
     pub has_cluster: bool,
-    /// The agents `systemd:NAME` and `lsb:NAME` of the host where the services run; empty when nobody looked.
+    /// The `systemd:NAME` and `lsb:NAME` agents available on the target host. Empty if the host was
+    /// not inspected.
     pub services: BTreeSet<String>,
     /// The scripts in Heartbeat's `resource.d`, each with the name or path by which the agent finds it.
     pub heartbeat_scripts: BTreeMap<String, String>,
-    /// The addresses that the names in `names` resolve to, without loopback addresses. A name that is missing here was
-    /// not looked up.
+    /// The non-loopback addresses to which each name in `names` resolves. A missing name was not
+    /// looked up.
     pub resolved: BTreeMap<String, Vec<String>>,
-    /// The user of keepalived's scripts that name none: `keepalived_script` where it exists.
+    /// The default user for keepalived's scripts: `keepalived_script`, if that user exists.
     pub script_user: Option<String>,
-    /// Whether the IPaddr2 of this host has the parameter `check_link_status`.
+    /// `true` if this host's IPaddr2 agent has the parameter `check_link_status`.
     pub address_checks_link: bool,
 }
 
 /// The result of an import.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Plan {
-    /// The commands, in their order.
+    /// The commands, in execution order.
     pub commands: Vec<Command>,
-    /// What there is to say, the most important first.
+    /// The remarks, most important first.
     pub remarks: Vec<Remark>,
-    /// What was known besides the files.
     pub(crate) facts: Facts,
-    /// Ids that are taken.
+    /// The ids already in use.
     ids: BTreeSet<String>,
-    /// The last number that was appended to each wanted id.
+    /// The last numeric suffix used for each requested id.
     id_numbers: BTreeMap<String, usize>,
-    /// Groups with a member.
+    /// The groups that have at least one member.
     groups: BTreeSet<String>,
-    /// The line that the next commands come from.
+    /// The input line to which new commands are attributed.
     place: Place,
-    /// The size of the commands and remarks in memory, in bytes.
+    /// The memory size of the commands and remarks, in bytes.
     bytes: usize,
-    /// The line at which the result exceeded its limits.
+    /// The input line at which the result exceeded its limits.
     overflow: Option<Place>,
-    /// Whether the input as a whole is refused.
+    /// `true` if the whole input was rejected.
     is_refused: bool,
-    /// The number of nodes, and the file that names them.
+    /// The number of nodes, and the location that defines them.
     nodes: Option<(usize, Place)>,
-    /// Resources that could not be created, with their lines.
+    /// The resources that could not be created, with their input lines.
     missing: BTreeMap<String, Place>,
-    /// Where the old cluster had no fence device.
+    /// The location to report if the old cluster had no fence device.
     without_fencing: Option<Place>,
 }
 
 impl Plan {
-    /// Begins an import.
+    /// Creates an empty plan.
     pub(crate) fn new(facts: &Facts) -> Self {
         Self { facts: facts.clone(), ..Self::default() }
     }
 
-    /// Makes the result for input that is refused as a whole.
+    /// Creates the result for input that is rejected as a whole.
     pub(crate) fn refusal(place: Place, text: String) -> Self {
         let remarks = vec![Remark { kind: Kind::Unread, place, text }];
         Self { remarks, is_refused: true, ..Self::default() }
     }
 
-    /// Returns the reason if the input is refused as a whole: it exceeds a limit, or is no text.
+    /// Returns the reason if the whole input was rejected because it exceeds a limit or is not
+    /// text.
     pub fn refusal_reason(&self) -> Option<&Remark> {
         self.remarks.first().filter(|_| self.is_refused)
     }
 
-    /// Sets the line that the next commands come from. A command that `pcs` refuses is listed with this line.
+    /// Sets the input line to which the following commands are attributed. If `pcs` rejects a
+    /// command, it is reported with this line.
     pub(crate) fn at(&mut self, place: &Place) {
         self.place.clone_from(place);
     }
 
-    /// Adds a remark about the line of [`Self::at`].
+    /// Adds a remark about the line last passed to [`Self::at`].
     pub(crate) fn say_here(&mut self, kind: Kind, text: impl Into<String>) {
         self.say(kind, &self.place.clone(), text);
     }
 
-    /// Says whether the result exceeds its limits. Loops that multiply the input end then.
+    /// Returns `true` if the result has exceeded its limits. Loops that multiply the input must
+    /// then stop.
     pub(crate) fn is_full(&self) -> bool {
         self.overflow.is_some()
     }
 
-    /// Counts an addition to the result; says whether it is within the limits.
+    /// Adds `bytes` to the size of the result. Returns `true` if it is still within the limits.
     fn has_room(&mut self, bytes: usize) -> bool {
         self.bytes += bytes;
         if self.bytes > RESULT_BYTES_MAX || self.commands.len() >= COMMANDS_MAX {
@@ -410,7 +411,7 @@ impl Plan {
         !self.is_full()
     }
 
-    /// Adds a command.
+    /// Appends a command, unless the result has exceeded its limits.
     pub(crate) fn run(&mut self, mut command: Command) {
         let words = command.words.iter().map(|word| size_of::<Word>() + word.text.len());
         if !self.has_room(words.sum::<usize>() + self.place.file.len()) {
@@ -421,13 +422,13 @@ impl Plan {
         self.commands.push(command);
     }
 
-    /// Replaces a command; its line stays.
+    /// Replaces a command, keeping its input location.
     pub(crate) fn replace(&mut self, at: usize, command: Command) {
         let place = std::mem::take(&mut self.commands[at].place);
         self.commands[at] = Command { place, ..command };
     }
 
-    /// Keeps the commands that `keep` accepts; it gets each command with its position.
+    /// Keeps only the commands for which `keep`, given the index and the command, returns `true`.
     pub(crate) fn retain(&mut self, mut keep: impl FnMut(usize, &Command) -> bool) {
         let mut positions = 0..;
         self.commands.retain(|command| positions.next().is_some_and(|at| keep(at, command)));
@@ -443,7 +444,8 @@ impl Plan {
         }
     }
 
-    /// Turns the commands that `pcs` refuses into remarks. `reasons` has the reason for each position in `commands`.
+    /// Replaces the commands that `pcs` rejected with remarks. `reasons` maps each such command's
+    /// index to its error message.
     pub fn set_aside(&mut self, reasons: &BTreeMap<usize, String>) {
         for (at, reason) in reasons {
             let Some(command) = self.commands.get(*at) else { continue };
@@ -455,7 +457,7 @@ impl Plan {
         self.remarks.sort();
     }
 
-    /// Adds a remark.
+    /// Adds a remark, unless the result has exceeded its limits.
     pub(crate) fn say(&mut self, kind: Kind, place: &Place, text: impl Into<String>) {
         let text = text.into();
         if self.has_room(size_of::<Remark>() + place.file.len() + text.len()) {
@@ -463,7 +465,7 @@ impl Plan {
         }
     }
 
-    /// Makes an id of a text that no other element has.
+    /// Derives a valid, unique id from `text` and reserves it.
     pub(crate) fn id(&mut self, text: &str) -> String {
         let allowed = |c: char| c.is_alphanumeric() || "._-".contains(c);
         let mut id: String = text.chars().map(|c| if allowed(c) { c } else { '-' }).collect();
@@ -481,39 +483,43 @@ impl Plan {
         }
     }
 
-    /// Says whether a group has a member.
+    /// Returns `true` if a group has at least one member.
     pub(crate) fn has_members(&self, group: &str) -> bool {
         self.groups.contains(group)
     }
 
-    /// Says whether something important was not understood.
+    /// Returns `true` if part of the input that may matter was not understood.
     pub fn is_incomplete(&self) -> bool {
         self.remarks.iter().any(|remark| remark.kind == Kind::Unread)
     }
 
-    /// Notes that the old cluster had no fence device: its services run without fencing, if there are any.
+    /// Records that the old cluster had no fence device. If any service is imported, fencing will
+    /// be disabled.
     pub(crate) fn has_no_fencing(&mut self, place: &Place) {
         self.without_fencing.get_or_insert_with(|| place.clone());
     }
 
-    /// Notes the number of nodes of the old cluster.
+    /// Records the number of nodes in the old cluster.
     pub(crate) fn has_nodes(&mut self, count: usize, place: &Place) {
         self.nodes.get_or_insert_with(|| (count, place.clone()));
     }
 
-    /// Notes a resource that could not be created: commands that need it wait for a person, too.
+    /// Records a resource that the user must create manually. Commands that depend on it are
+    /// postponed.
     pub(crate) fn lacks(&mut self, id: &str, place: &Place) {
         self.missing.insert(id.to_owned(), place.clone());
     }
 
-    /// Says whether a person must create this first.
+    /// Returns `true` if the user must create this resource manually.
     pub(crate) fn is_missing(&self, id: &str) -> bool {
         self.missing.contains_key(id)
     }
 
-    /// Turns the commands that need a missing resource into remarks. What these commands create is missing, too.
+    /// Replaces the commands that depend on a missing resource with remarks. Resources that those
+    /// commands would create count as missing too.
     fn postpone(&mut self) {
-        // each missing id, with the id that a person must create
+        // This maps each missing id to the root cause, which is the resource that the user must
+        // create.
         let missing = std::mem::take(&mut self.missing).into_iter();
         let mut causes: BTreeMap<String, (String, Place)> =
             missing.map(|(id, place)| (id.clone(), (id, place))).collect();
@@ -535,7 +541,8 @@ impl Plan {
         }
     }
 
-    /// Reports that a node needs the others to start. None of the old programs had a quorum.
+    /// Adds a remark that a lone node no longer starts the service. None of the old programs
+    /// required quorum.
     fn report_lone_node(&mut self) {
         let assumed = self.without_fencing.clone().map(|place| (2, place));
         let (place, rule) = match self.nodes.take().or(assumed) {
@@ -554,7 +561,7 @@ impl Plan {
         self.say(Kind::Differs, &place, text);
     }
 
-    /// Completes the result, and puts the remarks in their order; the same is said once.
+    /// Finalizes the result, then sorts and deduplicates the remarks.
     pub(crate) fn finish(&mut self) {
         self.postpone();
         if !self.commands.is_empty() {
@@ -581,7 +588,7 @@ impl Plan {
         }
     }
 
-    /// Returns a shell script: the commands, and the remarks as comments.
+    /// Formats the plan as a shell script, with the remarks as comments.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         let variables: BTreeSet<&str> = self.commands.iter().flat_map(Command::variables).collect();
@@ -611,7 +618,7 @@ impl Plan {
         text
     }
 
-    /// Returns the remarks with a title for each kind.
+    /// Formats the remarks, with a heading for each kind.
     pub fn remarks_text(&self) -> String {
         let mut text = String::new();
         for kind in Kind::ALL {

@@ -1,4 +1,5 @@
-//! What all formats end in: floating addresses, virtual servers, mail, properties of the cluster.
+//! Building blocks shared by all formats: floating addresses, services, mail alerts and cluster
+//! setup.
 
 use std::net::IpAddr;
 
@@ -6,7 +7,7 @@ use corosync_conf::{ShortToken, TOKEN_MS_SAFE};
 
 use crate::plan::{Command, Kind, Place, Plan};
 
-/// How often a resource is looked at that nobody looked at before.
+/// The monitor interval for resources that the old software did not monitor.
 pub(crate) const MONITOR: &str = "interval=10s";
 
 /// The longest `INTERFACE:LABEL` that Linux accepts.
@@ -23,12 +24,12 @@ pub(crate) struct Address {
 }
 
 impl Address {
-    /// Adds the resource to a group; returns its id.
+    /// Adds the address resource to a group and returns its id.
     pub(crate) fn create(&self, group: &str, plan: &mut Plan) -> String {
         self.create_with(group, None, plan)
     }
 
-    /// Like [`Self::create`], with one more parameter of the agent.
+    /// Like [`Self::create`], with an additional agent parameter.
     pub(crate) fn create_with(
         &self,
         group: &str,
@@ -45,7 +46,7 @@ impl Address {
             plan.say_here(Kind::Corrected, text);
         }
         let mut label = self.label.clone();
-        // an interface that is not named has at least one letter
+        // If the interface is not specified, assume the shortest possible name.
         let before = self.interface.as_ref().map_or(1, String::len) + ":".len();
         if let Some(label) = label.take_if(|label| before + label.len() > LABEL_BYTES_MAX) {
             let text = format!(
@@ -75,7 +76,7 @@ impl Address {
     }
 }
 
-/// Has the cluster run a service in a group; says whether it is a unit of systemd that is there.
+/// Adds a system service to a group. Returns `true` if it is an existing systemd unit.
 pub(crate) fn create(name: &str, group: &str, place: &Place, plan: &mut Plan) -> bool {
     let agent = agent(name, place, plan);
     let id = plan.id(name);
@@ -88,7 +89,8 @@ pub(crate) fn create(name: &str, group: &str, place: &Place, plan: &mut Plan) ->
     agent.starts_with("systemd:") && has_unit(name, plan)
 }
 
-/// Says whether the host has a unit of systemd, or the template of one; yes where nobody looked.
+/// Returns `true` if the host has this systemd unit or its template, or if the host was not
+/// inspected.
 fn has_unit(name: &str, plan: &Plan) -> bool {
     let known = &plan.facts.services;
     let template = name.split_once('@').map(|(template, _)| format!("systemd:{template}@"));
@@ -97,7 +99,8 @@ fn has_unit(name: &str, plan: &Plan) -> bool {
         || template.is_some_and(|template| known.contains(&template))
 }
 
-/// Returns the agent that starts a service: a unit of systemd, or a script in /etc/init.d where there is only that.
+/// Returns the agent for a service: the systemd unit, or the `/etc/init.d` script if only that
+/// exists.
 pub(crate) fn agent(name: &str, place: &Place, plan: &mut Plan) -> String {
     let unit = format!("systemd:{name}");
     let script = format!("lsb:{name}");
@@ -121,7 +124,7 @@ pub(crate) fn agent(name: &str, place: &Place, plan: &mut Plan) -> String {
     unit
 }
 
-/// Ports that people write by name.
+/// The well-known port names, with their numbers.
 const SERVICES: [(&str, &str); 16] = [
     ("ftp", "21"),
     ("ssh", "22"),
@@ -141,7 +144,7 @@ const SERVICES: [(&str, &str); 16] = [
     ("postgresql", "5432"),
 ];
 
-/// Returns a port that is given as a number or by name.
+/// Converts a port number or name to a port number.
 pub(crate) fn port(text: &str) -> Option<String> {
     match text.parse::<u16>() {
         Ok(_) => Some(text.to_owned()),
@@ -152,7 +155,7 @@ pub(crate) fn port(text: &str) -> Option<String> {
     }
 }
 
-/// Returns the length of a prefix of an address that is given as such or as a dotted mask.
+/// Converts a prefix length or a dotted netmask to a prefix length that is valid for `ip`.
 pub(crate) fn prefix(ip: &str, mask: &str) -> Option<String> {
     if let Ok(length) = mask.parse::<u8>() {
         let most = if ip.contains(':') { 128 } else { 32 };
@@ -165,19 +168,19 @@ pub(crate) fn prefix(ip: &str, mask: &str) -> Option<String> {
     (bits.leading_ones() == bits.count_ones()).then(|| bits.leading_ones().to_string())
 }
 
-/// Says whether a word is an IP address.
+/// Returns `true` if a word is an IP address.
 pub(crate) fn is_ip(word: &str) -> bool {
     word.parse::<IpAddr>().is_ok()
 }
 
-/// Says whether a word can be the name or the address of a host.
+/// Returns `true` if a word is a valid host name or IP address.
 pub(crate) fn is_host(word: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
     is_ip(word)
         || (word.starts_with(|c: char| c.is_ascii_alphanumeric()) && word.chars().all(is_allowed))
 }
 
-/// Joins an address and a port.
+/// Formats an address and a port, with brackets for IPv6.
 pub(crate) fn endpoint(ip: &str, port: &str) -> String {
     match ip.contains(':') {
         true => format!("[{ip}]:{port}"),
@@ -185,7 +188,7 @@ pub(crate) fn endpoint(ip: &str, port: &str) -> String {
     }
 }
 
-/// Mail about changes.
+/// The settings for mail alerts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Mail {
     pub(crate) to: Vec<String>,
@@ -194,7 +197,7 @@ pub(crate) struct Mail {
 }
 
 impl Mail {
-    /// Adds an alert, if anybody is to get mail.
+    /// Adds a mail alert if there are any recipients.
     pub(crate) fn create(&self, plan: &mut Plan) {
         if self.to.is_empty() {
             return;
@@ -216,13 +219,15 @@ impl Mail {
     }
 }
 
-/// Says how much a service stays where it is. It alone, so that other resources of the cluster stay as they are.
+/// Sets the stickiness of one resource. The cluster default is left alone, so that other resources
+/// are unaffected.
 pub(crate) fn stays(id: &str, stickiness: u32, plan: &mut Plan) {
     let command = Command::new("resource meta").word(id);
     plan.run(command.option("resource-stickiness", stickiness.to_string()));
 }
 
-/// Returns the token to use for a time of the old files, and reports a short one.
+/// Returns the token for a timeout from the old configuration. A short one is reported, and
+/// replaced if it cannot work.
 fn usable_token(ms: u64, place: &Place, plan: &mut Plan) -> u64 {
     match ShortToken::of(ms) {
         None => ms,
@@ -239,17 +244,20 @@ fn usable_token(ms: u64, place: &Place, plan: &mut Plan) -> u64 {
 
 /// The links of a new cluster.
 pub(crate) struct Links {
-    /// Each node with its address on each link; without any, its name is the only link.
+    /// Each node with its address on each link. If a node has no addresses, its name defines the
+    /// only link.
     pub(crate) nodes: Vec<(String, Vec<String>)>,
-    /// The number of links that the user named with `NODE=ADDRESS`.
+    /// The number of links that the user specified with `NODE=ADDRESS`.
     pub(crate) named: usize,
-    /// Whether the nodes' names give a link besides those.
+    /// `true` if the node names resolve to a further link besides the specified ones.
     pub(crate) names_are_link: bool,
 }
 
 impl Links {
-    /// A named address is a link in addition to that of the node's name. If it were the only link, its loss would
-    /// make both nodes start the service in the clients' network.
+    /// Determines the links of the given nodes.
+    ///
+    /// A user-specified address adds a link to the one given by the node's name. If it were the
+    /// only link, its loss would make both nodes start the service in the clients' network.
     pub(crate) fn of(
         members: &[String],
         names: &std::collections::BTreeMap<String, String>,
@@ -284,7 +292,7 @@ impl Links {
     }
 }
 
-/// Forms a cluster of nodes with their addresses, if these are known.
+/// Adds the commands that form and start a cluster of these nodes, using their addresses if known.
 pub(crate) fn form_cluster(
     name: &str,
     nodes: &[(String, Vec<String>)],
@@ -296,7 +304,7 @@ pub(crate) fn form_cluster(
     plan.has_nodes(nodes.len(), place);
     let mut auth = Command::for_hosts("host auth");
     for (node, addresses) in nodes {
-        // the name may not resolve
+        // The address is passed because the name may not resolve.
         let address = addresses.first().filter(|address| *address != node);
         auth = auth.word(node).options(address.map(|address| ("addr", address)));
     }
@@ -316,7 +324,8 @@ pub(crate) fn form_cluster(
     plan.run(Command::for_hosts("cluster enable --all"));
 }
 
-/// Reads seconds with a fraction, or a time with a unit, as milliseconds; `unit_ms` is what a plain number counts.
+/// Parses a duration with an optional fraction and unit into milliseconds. A number without a unit
+/// is multiplied by `unit_ms`.
 pub(crate) fn milliseconds(text: &str, unit_ms: f64) -> Option<u64> {
     let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
     let factor = match text[end..].trim() {
@@ -330,11 +339,11 @@ pub(crate) fn milliseconds(text: &str, unit_ms: f64) -> Option<u64> {
     };
     let number: f64 = text[..end].parse().ok()?;
     let value = (number * factor).round();
-    // a week is longer than any time of these files
+    // No valid duration in these files exceeds a week.
     (0.0..=604_800_000.0).contains(&value).then(|| format!("{value:.0}").parse().ok())?
 }
 
-/// Writes milliseconds as pcs takes them.
+/// Formats milliseconds as a pcs duration.
 pub(crate) fn duration(ms: u64) -> String {
     match ms.is_multiple_of(1_000) {
         true => format!("{}s", ms / 1_000),

@@ -1,20 +1,22 @@
-//! Services that several groups have. Two resources for one service would stop what the other one has started, so one
-//! clone runs it on all nodes, and the groups are where it runs.
+//! Merges a service that appears in several groups into one clone.
+//!
+//! Two resources for the same service would stop each other's instance. The clone runs the service
+//! on all nodes, and the groups are colocated with it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::plan::{Command, Kind, Place, Plan};
 
-/// Agents whose resources with the same parameters are one service.
+/// The agents for which resources with equal parameters control the same service.
 const SERVICES: [&str; 4] = ["systemd:", "lsb:", "ocf:heartbeat:apache", "ocf:heartbeat:Xinetd"];
 
-/// A resource that a group has.
+/// A service resource in a group.
 struct Member {
-    /// Where its command is.
+    /// The index of the command that creates the resource.
     at: usize,
     id: String,
     group: String,
-    /// The command without the group.
+    /// The command's words without the group arguments.
     words: Vec<String>,
 }
 
@@ -34,7 +36,7 @@ impl Member {
     }
 }
 
-/// Returns the id of a new resource and its group.
+/// If the command creates a resource in a group, returns the ids of both.
 fn new_member(command: &Command) -> Option<(String, String)> {
     match command.argv().as_slice() {
         [create, action, id, .., word, group, _]
@@ -46,7 +48,7 @@ fn new_member(command: &Command) -> Option<(String, String)> {
     }
 }
 
-/// Names several things.
+/// Formats names as `a, b and c`.
 fn listed(names: &[String]) -> String {
     match names {
         [before @ .., last] if !before.is_empty() => format!("{} and {last}", before.join(", ")),
@@ -54,7 +56,7 @@ fn listed(names: &[String]) -> String {
     }
 }
 
-/// Makes one resource of those that are the same service; `place` is where the old files begin.
+/// Merges the resources that control the same service. Remarks are attributed to `place`.
 pub(crate) fn share(place: &Place, plan: &mut Plan) {
     let mut services: BTreeMap<String, Vec<Member>> = BTreeMap::new();
     for (at, command) in plan.commands.iter().enumerate() {
@@ -67,7 +69,7 @@ pub(crate) fn share(place: &Place, plan: &mut Plan) {
     };
     let all = services.values().filter(|members| groups_of(members).len() > 1).flatten();
     let shared_ids: BTreeSet<&String> = all.map(|member| &member.id).collect();
-    // the members that stay in each group, with the positions of their commands
+    // These are the members that remain in each group, with the indices of their commands.
     let mut staying: BTreeMap<String, Vec<(usize, String)>> = BTreeMap::new();
     for (at, command) in plan.commands.iter().enumerate() {
         if let Some((id, group)) = new_member(command).filter(|(id, _)| !shared_ids.contains(id)) {
@@ -118,10 +120,11 @@ pub(crate) fn share(place: &Place, plan: &mut Plan) {
             let with = Command::new("constraint colocation add");
             plan.run(with.words([group, "with", clone, "score=INFINITY"]));
             let after = Command::new("constraint order start");
-            // that it starts again on another node is no reason to stop anything here
+            // The order is optional, because a restart of the clone on another node must not stop
+            // this group.
             plan.run(after.words([clone, "then", "start", group, "kind=Optional"]));
         } else if !plan.is_missing(group) {
-            // the service was all that it had
+            // The shared service was the group's only member.
             emptied.insert(group);
         }
     }

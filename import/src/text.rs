@@ -1,4 +1,4 @@
-//! Bytes to lines: files as people save, type and paste them.
+//! Decodes input files into lines, removing artifacts of editors and of copying and pasting.
 
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
@@ -11,12 +11,13 @@ pub(crate) struct Line {
     pub(crate) text: String,
 }
 
-/// Reads bytes in the encoding of their byte-order mark, else as UTF-8 or UTF-16, else as Latin letters.
+/// Decodes bytes according to their byte-order mark, else as UTF-16 or UTF-8, else as Windows-1252.
+/// The flag is `false` in the last case.
 pub(crate) fn decode(bytes: &[u8]) -> (String, bool) {
     if let Some((encoding, _)) = Encoding::for_bom(bytes) {
         return (encoding.decode(bytes).0.into_owned(), true);
     }
-    // UTF-16 without a mark: every other byte of plain letters is zero
+    // In UTF-16 without a byte-order mark, every other byte of ASCII text is zero.
     let zeros = |first: usize| bytes.iter().skip(first).step_by(2).filter(|b| **b == 0).count();
     if bytes.len() > 3 && zeros(1) * 3 > bytes.len() {
         return (UTF_16LE.decode(bytes).0.into_owned(), true);
@@ -30,7 +31,7 @@ pub(crate) fn decode(bytes: &[u8]) -> (String, bool) {
     }
 }
 
-/// Splits a file into lines without what word processors, web pages and terminals left in them.
+/// Splits a file into lines, removing artifacts of word processors, web pages and terminals.
 pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
     let (text, is_certain) = decode(bytes);
     let place = |line| Place { file: file.to_owned(), line };
@@ -76,7 +77,8 @@ pub(crate) fn without_layout(lines: &[Line]) -> String {
     texts.filter(|text| !text.is_empty() && !text.starts_with('#')).collect::<Vec<_>>().join("\n")
 }
 
-/// Strips a column of rising numbers that was copied along; says whether there was one.
+/// Strips consecutive line numbers that were copied with the text. Returns `true` if there were
+/// any.
 fn without_numbers(lines: &mut [Line]) -> bool {
     let number_of = |text: &str| -> Option<(usize, usize)> {
         let start = text.len() - text.trim_start().len();
@@ -100,11 +102,12 @@ fn without_numbers(lines: &mut [Line]) -> bool {
     true
 }
 
-/// Says whether a line was copied from a terminal along with the file.
+/// Returns `true` if a line is a shell prompt that was copied with the file.
 fn is_prompt(line: &str) -> bool {
     const VIEWERS: [&str; 6] = ["cat ", "more ", "less ", "vi ", "vim ", "crm "];
     let line = line.trim_start();
-    // a mail address with a comment has neither a directory nor a command
+    // A mail address followed by a comment is not a prompt: it has neither a directory nor a
+    // command.
     let is_of_root = line.split_once("# ").is_some_and(|(prompt, command)| {
         prompt.starts_with("root@")
             && (prompt.contains([':', '~', '/'])
@@ -119,7 +122,8 @@ fn is_prompt(line: &str) -> bool {
         || line.trim() == "copy code"
 }
 
-/// Writes what looks like a plain character as that, outside quotes and comments.
+/// Replaces HTML entities, and replaces typographic and full-width characters outside quotes and
+/// comments, with their ASCII equivalents.
 fn fold(line: &str) -> String {
     if line.is_ascii() && !line.contains("&") {
         return line.to_owned();
@@ -144,7 +148,8 @@ fn fold(line: &str) -> String {
                 _ => c,
             };
             match quote {
-                // quotes are folded inside quotes, too: they end them
+                // A typographic quote is converted inside a quoted string too, because it ends the
+                // string.
                 Some(open) if plain == open => {
                     quote = None;
                     plain
@@ -162,7 +167,7 @@ fn fold(line: &str) -> String {
         .collect()
 }
 
-/// Splits at blanks, as a shell does: quoted text is one word, without its quotes.
+/// Splits text into words as a shell does, removing the quotes.
 pub(crate) fn shell_words(text: &str) -> Vec<String> {
     let mut words = Vec::new();
     let mut word = String::new();
@@ -174,7 +179,7 @@ pub(crate) fn shell_words(text: &str) -> Vec<String> {
             (Some(end), c) if c == end => quote = None,
             (Some('"') | None, '\\') if chars.peek().is_some() => {
                 let next = chars.next().unwrap_or_default();
-                // between quotes only these lose their backslash
+                // Inside double quotes, a backslash escapes only these characters.
                 if quote.is_some() && !matches!(next, '"' | '\\' | '$' | '`') {
                     word.push('\\');
                 }
@@ -204,7 +209,7 @@ pub(crate) fn shell_words(text: &str) -> Vec<String> {
     words
 }
 
-/// Cuts a comment that begins with one of `marks` outside quotes.
+/// Removes a comment that starts with one of `marks` outside quotes.
 pub(crate) fn without_comment<'a>(line: &'a str, marks: &[char]) -> &'a str {
     let mut quote: Option<char> = None;
     let mut escaped = false;
@@ -215,7 +220,7 @@ pub(crate) fn without_comment<'a>(line: &'a str, marks: &[char]) -> &'a str {
             Some(end) if c == end => quote = None,
             Some(_) => {}
             None if marks.contains(&c) => return &line[..at],
-            // an apostrophe inside a word is none of a quotation
+            // An apostrophe inside a word does not start a quoted string.
             None if matches!(c, '"' | '\'')
                 && !line[..at].ends_with(|c: char| c.is_alphanumeric()) =>
             {

@@ -1,7 +1,8 @@
-//! Samples: every folder of `tests/samples` holds old files and the output that they must give, `expected.txt`.
-//! `BLESS=1` writes what they give now.
+//! Golden tests. Each directory in `tests/samples` holds input files and the expected output,
+//! `expected.txt`. `BLESS=1` updates the expected output.
 //!
-//! A file called `NODE=FILE` is FILE as that node has it. `names` holds lines `ADDRESS NODE`.
+//! A file named `NODE=FILE` is that node's version of `FILE`. The file `names` holds lines of the
+//! form `ADDRESS NODE`.
 
 #![allow(clippy::expect_used, clippy::panic, reason = "a test with a harness of its own")]
 

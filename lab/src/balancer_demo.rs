@@ -1,4 +1,5 @@
-//! The demo of load balancing: two directors, two web servers, a client, and one fault after the other.
+//! The load balancing demo: two directors, two web servers and a client go through a series of
+//! faults.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -10,18 +11,18 @@ use crate::face::{out, pause};
 use crate::hosts::LabError;
 use crate::web_client::{Seen, WebClient, ask};
 
-/// Where clients connect to.
+/// The virtual address to which the client connects.
 const ADDRESS: SocketAddr =
     SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::new(172, 25, 0, 100)), 80);
 
-/// After this long without what must come the demo has failed.
+/// The timeout of each step, after which the demo fails.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// The programs that the hosts run, with their packages.
+/// The programs that the hosts need, each with its package.
 const PROGRAMS: [(&str, &str); 3] =
     [("nft", "nftables"), ("python3", "python3"), ("ss", "iproute2")];
 
-/// Shows it; returns whether the client went on.
+/// Runs the demo. Returns `true` if the client was still served after all faults.
 pub(crate) fn run(
     program: &Path,
     directory: &Path,
@@ -53,7 +54,7 @@ pub(crate) fn run(
     ] {
         show(&cluster, 0, &line)?;
     }
-    // a configuration can be changed once there is a DC
+    // The configuration can only be changed once there is a DC.
     let has_dc = |said: &crate::Said| said.stdout.contains(": ser");
     cluster.wait(0, PATIENCE, "a DC", has_dc, "crmadmin -D")?;
     for line in [
@@ -82,7 +83,7 @@ pub(crate) fn run(
     told("A client asks all the time. Both servers answer", &client.seen(began));
 
     let mut since = Instant::now();
-    // the other signals are kept from what a demo starts
+    // SIGKILL is needed because processes started by the demo inherit blocked SIGINT and SIGTERM.
     cluster.must(2, "kill -9 $(cat /run/www.pid)")?;
     until(&cluster, home, "  down")?;
     pause(Duration::from_secs(1));

@@ -1,4 +1,4 @@
-//! A cluster on the hosts of a lab, made with the commands a person would type.
+//! A cluster on the hosts of a lab, set up with ordinary `pcs` commands.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -9,49 +9,48 @@ use std::time::{Duration, Instant};
 use crate::face::pause;
 use crate::hosts::{Host, HostPlan, Lab, LabError};
 
-/// The password of `hacluster` on every host of a lab: nobody else can reach them.
+/// The password of `hacluster` on all lab hosts. It need not be secret, because the hosts are
+/// unreachable from outside.
 pub const PASSWORD: &str = "laboratory";
 
-/// Where distributions keep the agents of the resource-agents package.
+/// The directories in which distributions install resource agents.
 const INSTALLED_AGENTS: [&str; 2] =
     ["/usr/lib/ocf/resource.d/heartbeat", "/usr/lib/ocf/resource.d/pacemaker"];
 
-/// What a cluster is to be.
+/// The specification of a lab cluster.
 #[derive(Clone, Debug)]
 pub struct ClusterPlan {
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: u8,
-    /// How many links between them.
+    /// The number of network links between the nodes.
     pub links: u8,
-    /// What `token` corosync.conf is to say in milliseconds; none = the machine's default.
+    /// The `token` in corosync.conf, in milliseconds, or `None` for the machine's default.
     pub token_ms: Option<u64>,
-    /// Hide the distribution's agents, so that the product's own ones run.
+    /// `true` to hide the distribution's agents, so that the built-in ones run.
     pub own_agents: bool,
 }
 
-/// How often a host boots that loses its power again before it is up.
+/// The maximum number of boot attempts for a host that keeps losing power while it boots.
 const BOOTS_MAX: u32 = 10;
 
-/// Hosts with the product on them.
+/// A set of lab hosts that run Systole.
 #[derive(Debug)]
 pub struct Cluster {
-    /// The hosts and wires.
+    /// The hosts and their network.
     pub lab: Lab,
     plan: ClusterPlan,
     tools: PathBuf,
     daemons: Vec<Child>,
 }
 
-/// What a command said.
+/// The output, exit status and duration of a command.
 #[derive(Clone, Debug)]
 pub struct Said {
-    /// Standard output.
     pub stdout: String,
-    /// Standard error.
     pub stderr: String,
-    /// Exit status; -1 after a signal.
+    /// The exit status, or -1 if a signal terminated the command.
     pub code: i32,
-    /// How long it took.
+    /// The duration of the command.
     pub took: Duration,
 }
 
@@ -66,17 +65,14 @@ impl Said {
         }
     }
 
-    /// Returns both streams, errors last.
+    /// Returns stdout followed by stderr.
     pub fn both(&self) -> String {
         format!("{}{}", self.stdout, self.stderr)
     }
 }
 
 impl Cluster {
-    /// Boots the hosts and starts the management daemon on each; there is no cluster yet.
-    ///
-    /// # Errors
-    /// What could not be made.
+    /// Boots the hosts and starts pcsd on each. Does not create a cluster yet.
     pub fn boot(plan: ClusterPlan, program: &Path, directory: &Path) -> Result<Self, LabError> {
         let tools = directory.join("bin");
         let made = Command::new(program).arg("install-links").arg(&tools).output();
@@ -128,10 +124,11 @@ impl Cluster {
         format!("PATH={}:{inherited}", self.tools.display())
     }
 
-    /// Runs a command line on a host, as a person would type it there.
+    /// Runs a shell command line on a host.
     ///
     /// # Errors
-    /// The host is down or has no shell; not the command's own failure.
+    /// Returns an error if the command cannot be started, for example because the host is down. A
+    /// non-zero exit status is not an error.
     pub fn run(&self, number: usize, line: &str) -> Result<Said, LabError> {
         let host = &self.lab.hosts()[number];
         let path = self.path();
@@ -140,35 +137,33 @@ impl Cluster {
         Ok(Said::of(&output, began.elapsed()))
     }
 
-    /// Prepares a command line on a host, to be started by the caller.
+    /// Builds a command that runs a shell command line on a host.
     ///
     /// # Errors
-    /// The host is down.
+    /// Returns an error if the host is down.
     pub fn command(&self, number: usize, line: &str) -> Result<Command, LabError> {
         let path = self.path();
         self.lab.hosts()[number].command(&["env", &path, "sh", "-c", line])
     }
 
-    /// Runs a command line and wants it to succeed.
+    /// Runs a shell command line on a host and requires it to succeed.
     ///
     /// # Errors
-    /// It failed; the text has what it said.
+    /// Returns an error with the command's output if it fails.
     pub fn must(&self, number: usize, line: &str) -> Result<Said, LabError> {
         let said = self.run(number, line)?;
         expect(&said, line)?;
         Ok(said)
     }
 
-    /// Returns the names of all hosts, as they are written behind a command.
+    /// Returns the names of all hosts, separated by spaces.
     pub fn names(&self) -> String {
         let names: Vec<&str> = self.lab.hosts().iter().map(Host::name).collect();
         names.join(" ")
     }
 
-    /// Makes a cluster of all hosts (`auth`, `setup`) without starting it.
-    ///
-    /// # Errors
-    /// A command failed.
+    /// Creates a cluster of all hosts with `pcs host auth` and `pcs cluster setup`, without
+    /// starting it.
     pub fn set_up(&self, name: &str) -> Result<(), LabError> {
         let names = self.names();
         self.must(0, &format!("pcs host auth {names} -u hacluster -p {PASSWORD}"))?;
@@ -189,10 +184,10 @@ impl Cluster {
         Ok(())
     }
 
-    /// Starts the cluster on all hosts and waits until all are online with a DC.
+    /// Starts the cluster on all hosts and waits until all are online. Returns the elapsed time.
     ///
     /// # Errors
-    /// A command failed, or it took longer than 30 s.
+    /// Returns an error if a command fails or the nodes are not online within 30 s.
     pub fn start_all(&self) -> Result<Duration, LabError> {
         let began = Instant::now();
         self.must(0, "pcs cluster start --all")?;
@@ -200,10 +195,10 @@ impl Cluster {
         Ok(began.elapsed())
     }
 
-    /// Waits until `count` nodes are online, as one of them sees it.
+    /// Waits until host `number` reports `count` nodes online.
     ///
     /// # Errors
-    /// It took longer than `patience`.
+    /// Returns an error if `timeout` elapses first.
     pub fn wait_online(
         &self,
         number: usize,
@@ -214,10 +209,10 @@ impl Cluster {
         self.wait(number, patience, &what, |said| online(&said.stdout) == count, "pcs status nodes")
     }
 
-    /// Repeats a command until its outcome is as wanted.
+    /// Repeats a command until its output satisfies `condition`.
     ///
     /// # Errors
-    /// It took longer than `patience`; the text has what was said last.
+    /// Returns an error with the last output if `timeout` elapses or the host loses power.
     pub fn wait(
         &self,
         number: usize,
@@ -245,12 +240,14 @@ impl Cluster {
         }
     }
 
-    /// Boots a host that was crashed and starts its management daemon; the cluster comes back
-    /// there by itself if it was enabled. A slow fence device may cut the power while the host boots: then it boots
+    /// Boots a crashed host and starts pcsd on it. The cluster starts there automatically if it was
+    /// enabled.
+    ///
+    /// A slow fence device may cut the power during the boot, in which case the host is booted
     /// again.
     ///
     /// # Errors
-    /// It did not come up.
+    /// Returns an error if the host does not come up.
     pub fn reboot(&mut self, number: usize) -> Result<(), LabError> {
         let name = self.lab.hosts()[number].name().to_owned();
         let mut boots = 0;
@@ -264,10 +261,7 @@ impl Cluster {
         }
     }
 
-    /// Returns which host runs a resource, by its place in the list, as a node sees it.
-    ///
-    /// # Errors
-    /// The command failed.
+    /// Returns the index of the host that runs a resource, as reported by host `number`.
     pub fn home_of(&self, number: usize, resource: &str) -> Result<Option<usize>, LabError> {
         let said = self.run(number, &format!("crm_resource -W -r {resource}"))?;
         let name = said
@@ -278,17 +272,14 @@ impl Cluster {
         Ok(name.and_then(|name| self.lab.hosts().iter().position(|host| host.name() == name)))
     }
 
-    /// Returns the place of the DC in the list, as a node sees it.
-    ///
-    /// # Errors
-    /// The command failed.
+    /// Returns the index of the DC, as reported by host `number`.
     pub fn dc(&self, number: usize) -> Result<Option<usize>, LabError> {
         let said = self.run(number, "crmadmin -D")?;
         let name = said.stdout.rsplit(':').next().map(str::trim).unwrap_or_default().to_owned();
         Ok(self.lab.hosts().iter().position(|host| host.name() == name))
     }
 
-    /// Returns a file of a host's disk or log directory in the lab.
+    /// Returns the contents of a host's pacemaker.log, or an empty string if it cannot be read.
     pub fn log(&self, number: usize) -> String {
         fs::read_to_string(self.log_path(number)).unwrap_or_default()
     }
@@ -303,7 +294,7 @@ impl Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         for child in &mut self.daemons {
-            // the hosts end anyway; this only takes their nsenter with them
+            // The hosts are terminated anyway. This only cleans up their `nsenter` processes.
             let _gone = child.kill();
             let _reaped = child.wait();
         }
@@ -320,7 +311,7 @@ fn expect(said: &Said, line: &str) -> Result<(), LabError> {
     })
 }
 
-/// Counts the names behind ` Online:` in the first part of `pcs status nodes`.
+/// Counts the nodes on the first `Online:` line of `pcs status nodes`.
 pub fn online(text: &str) -> usize {
     text.lines()
         .find_map(|line| line.trim().strip_prefix("Online:"))

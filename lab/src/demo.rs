@@ -1,4 +1,4 @@
-//! The demo: a real cluster on three hosts, a fault, and how it goes on.
+//! The demo, which sets up a real cluster on lab hosts, injects a fault and shows the recovery.
 
 use std::net::Ipv4Addr;
 use std::path::Path;
@@ -13,14 +13,15 @@ use crate::hosts::{LabError, io_error};
 use crate::power::PowerSwitch;
 use crate::probe::{Outage, Prober};
 
-/// The address that must always answer.
+/// The floating address that the client probes.
 const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
 
-/// After this long without what must come the demo has failed; a busy machine is slow.
+/// The timeout of each step, after which the demo fails. It is generous because a busy machine is
+/// slow.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Enters a host of the lab. Its first process has another number out here; the lab's directory tells it from the hosts
-/// of other labs.
+/// A script that runs a command on a lab host. The host's init process has a different id outside
+/// the lab, so the script finds it by host name and lab directory.
 const ON: &str = r#"#!/bin/sh
 # on HOST [COMMAND]: runs a command on a host of the demo, or a shell
 host=$1
@@ -103,7 +104,7 @@ struct Show {
 }
 
 impl Show {
-    /// Types a command on a host, shows what it says, and remembers whether it failed.
+    /// Runs a command on a host, prints it with its output, and records whether it failed.
     fn type_on(&mut self, number: usize, line: &str) -> Result<Said, LabError> {
         let host = self.cluster.lab.hosts()[number].name().to_owned();
         out(&format!("\n{host}# {}", line.replace(PASSWORD, "***")));
@@ -120,7 +121,7 @@ impl Show {
     }
 }
 
-/// Makes the cluster as the guides have it.
+/// Sets up the cluster with the commands from the usual guides.
 fn tutorial(show: &mut Show, token_ms: Option<u64>) -> Result<(), LabError> {
     let names = show.cluster.names();
     let token = token_ms.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
@@ -132,12 +133,12 @@ fn tutorial(show: &mut Show, token_ms: Option<u64>) -> Result<(), LabError> {
     show.cluster.wait_online(0, count, PATIENCE)?;
     out(&format!("All {count} nodes are online after {:.2} s.", began.elapsed().as_secs_f64()));
     show.type_on(0, "pcs cluster enable --all")?;
-    // the device of the lab: it takes the power from a host
+    // `fence_lab` is the lab's fence device, which cuts a host's power.
     show.type_on(0, "pcs stonith create power fence_lab")?;
     show.type_on(0, "pcs cluster status")?;
     show.type_on(0, "corosync-cfgtool -s")?;
     show.type_on(0, "pcs status corosync")?;
-    // it stays where it is when the lost host is back, whatever else runs there
+    // The stickiness keeps the address in place when the lost host returns.
     show.type_on(
         0,
         &format!(
@@ -158,13 +159,14 @@ fn tutorial(show: &mut Show, token_ms: Option<u64>) -> Result<(), LabError> {
              /etc/subuid, or run as root.)",
         );
     }
-    // not part of the demo, so it is not shown; the status below shows a failure
+    // This wait is not part of the demo, so it is not printed. The status below shows any failure.
     let _waited = show.cluster.run(0, "pcs status wait 20")?;
     show.type_on(0, "pcs status")?;
     Ok(())
 }
 
-/// Whether the agent `anything` can work here: it is installed, and its `su` has users to change to.
+/// Returns `true` if the `anything` agent is installed and the lab runs as root, which the agent's
+/// `su` requires.
 fn can_run_anything() -> bool {
     Path::new("/usr/lib/ocf/resource.d/heartbeat/anything").exists() && enter::is_inside_as_root()
 }
@@ -188,7 +190,7 @@ fn fault(show: &mut Show, options: &Options, program: &Path) -> Result<bool, Lab
         return Ok(false);
     }
     if options.fault == Fault::Cut && count == 2 {
-        // both will want to fence the other, and the one that clients can reach has to win
+        // Both nodes will try to fence each other, and the node that clients can reach must win.
         let winner = show.cluster.lab.hosts()[observer].name().to_owned();
         let line = format!("pcs stonith update power pcmk_delay_base='{winner}:5s'");
         show.type_on(observer, &line)?;
@@ -306,7 +308,8 @@ fn summary(outage: Option<Outage>, old_dc: &str, new_dc: &str, from: &str, to: &
     out(&format!("  ClusterIP moved                from {from} to {to}"));
 }
 
-/// Says how to get onto the hosts, and leaves them up until the demo is interrupted. Who loses the power boots again.
+/// Prints how to enter the hosts, and keeps them running until the demo is interrupted. A host that
+/// loses power is booted again.
 pub(crate) fn keep(cluster: &mut Cluster) -> Result<(), LabError> {
     use std::os::unix::fs::PermissionsExt as _;
     let lab = cluster.lab.directory().to_owned();
@@ -324,7 +327,8 @@ pub(crate) fn keep(cluster: &mut Cluster) -> Result<(), LabError> {
     out("The same without that script:");
     let directory = lab.display();
     for host in cluster.lab.hosts().iter().filter(|host| host.is_up()) {
-        // its process id is another one outside; the lab's directory tells it from the hosts of other labs
+        // The init process has a different id outside the lab, so it is found by host name and lab
+        // directory.
         let name = host.name();
         out(&format!(
             "  {name}: nsenter -t $(pgrep -f '^/.* lab-init {name} {directory}/') {user}-m -u -i -n -p env HOME=/root \
@@ -345,7 +349,8 @@ pub(crate) fn keep(cluster: &mut Cluster) -> Result<(), LabError> {
     }
 }
 
-/// Ends the demo on Ctrl-C. The hosts end with it, and the outer process removes their disks.
+/// Exits the demo on Ctrl-C. The hosts terminate with it, and the outer process removes their
+/// disks.
 #[allow(clippy::exit, reason = "the main thread may be waiting for a command on a host")]
 fn end_on_interrupt() {
     use nix::sys::signal::{SigSet, Signal};
@@ -362,7 +367,8 @@ fn end_on_interrupt() {
     }
 }
 
-/// Tells whether this user may have real-time scheduling: what the heartbeats will try, too.
+/// Returns `true` if this user may use real-time scheduling, which the heartbeat thread will
+/// request.
 fn can_have_real_time() -> bool {
     enter::find_program("chrt").is_some_and(|chrt| {
         std::process::Command::new(chrt)

@@ -1,4 +1,5 @@
-//! The events of a cluster while the demo runs, each told once, with the time since the fault.
+//! Prints the cluster's events during the demo, without duplicates and with the time since the
+//! fault.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, IsTerminal as _};
@@ -11,10 +12,10 @@ use crate::cluster::Cluster;
 use crate::face::out;
 use crate::hosts::LabError;
 
-/// All nodes tell of an event within this time.
+/// The time within which identical events from different nodes count as one.
 const TOGETHER: Duration = Duration::from_secs(1);
 
-/// Follows the events of all nodes but the one that will fail.
+/// Follows the events of all nodes except the one that will fail.
 pub(crate) struct Watchers {
     children: Mutex<Vec<Child>>,
     state: Arc<Mutex<WatchState>>,
@@ -23,7 +24,7 @@ pub(crate) struct Watchers {
 #[derive(Default)]
 struct WatchState {
     began: Option<Instant>,
-    /// When each event was told last.
+    /// The time at which each event text was last received.
     told: BTreeMap<String, Instant>,
     stopped: bool,
 }
@@ -67,21 +68,21 @@ impl Watchers {
         Ok(Self { children: Mutex::new(children), state })
     }
 
-    /// Begins to print them.
+    /// Starts printing events, with times relative to `at`.
     pub(crate) fn begin(&self, at: Instant) {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).began = Some(at);
     }
 
-    /// Prints what somebody else has seen.
+    /// Prints an event from another source, such as the client.
     pub(crate) fn note(&self, at: Instant, host: &str, text: &str) {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).print(at, host, text);
     }
 
-    /// Ends it.
+    /// Stops printing events and kills the processes that follow them.
     pub(crate) fn stop(&self) {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).stopped = true;
         for child in self.children.lock().unwrap_or_else(PoisonError::into_inner).iter_mut() {
-            // it may have ended with its host
+            // The process may already have exited with its host.
             let _gone = child.kill();
             let _reaped = child.wait();
         }

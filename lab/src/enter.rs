@@ -1,35 +1,36 @@
-//! Getting into a lab: the program starts itself again inside fresh namespaces.
+//! Enters a lab by re-executing the program in new namespaces.
 
 use std::ffi::OsString;
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Command, ExitStatus};
 
-/// Set inside a lab, so that the program knows it need not enter again.
+/// The environment variable that is set inside a lab, so that the program does not enter another
+/// one.
 pub const INSIDE: &str = "SYSTOLE_LAB";
 
-/// Tells whether this process already lives in a lab.
+/// Returns `true` if this process runs inside a lab.
 pub fn is_inside() -> bool {
     std::env::var_os(INSIDE).is_some()
 }
 
-/// Tells whether this process lives in a lab that the superuser of the machine made.
+/// Returns `true` if this process runs inside a lab that was created by the machine's root user.
 pub fn is_inside_as_root() -> bool {
     std::env::var(INSIDE).is_ok_and(|kind| kind == "root")
 }
 
-/// Tells whether this process is the superuser of its host.
+/// Returns `true` if the effective user is root.
 pub fn is_root() -> bool {
     nix::unistd::geteuid().is_root()
 }
 
-/// Why a lab cannot be had here; the text names what is missing and how to get it.
+/// The reason why a lab cannot be created on this machine. The message includes the remedy.
 #[derive(Debug, thiserror::Error)]
 pub enum CannotEnter {
     /// A program of util-linux or iproute2 is missing.
     #[error("`{program}` is not installed; on Debian: apt-get install {package}")]
     NoProgram { program: &'static str, package: &'static str },
-    /// The kernel refuses namespaces to this user.
+    /// The kernel does not allow this user to create namespaces.
     #[error(
         "this machine gives an ordinary user no namespaces ({reason}); run as root, or allow \
          them: sysctl kernel.unprivileged_userns_clone=1"
@@ -37,10 +38,7 @@ pub enum CannotEnter {
     NoNamespaces { reason: String },
 }
 
-/// Checks that the programs are there and that namespaces are to be had.
-///
-/// # Errors
-/// What is missing, and how to get it.
+/// Checks that the required programs are installed and that namespaces can be created.
 pub fn check() -> Result<(), CannotEnter> {
     for (program, package) in [
         ("unshare", "util-linux"),
@@ -62,7 +60,7 @@ pub fn check() -> Result<(), CannotEnter> {
     }
 }
 
-/// Finds a program in PATH or the system directories an ordinary user's PATH may lack.
+/// Finds a program in `PATH` or in the system directories that an ordinary user's `PATH` may lack.
 pub fn find_program(name: &str) -> Option<std::path::PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path)
@@ -79,28 +77,28 @@ fn unshare(program: &Path, arguments: &[OsString]) -> Command {
     command
         .args(["--net", "--mount", "--pid", "--uts", "--ipc", "--fork", "--kill-child"])
         .arg("--mount-proc")
-        // a shell as the first process reaps what nobody else waits for: without that, hosts whose
-        // processes were adopted could never end
+        // The shell runs as process 1 and reaps orphans. Without it, a host whose processes were
+        // orphaned could never terminate.
         .args(["sh", "-c", "\"$@\"; exit $?", "lab"])
         .arg(program)
         .args(arguments);
     command
 }
 
-/// Names the directory for the hosts' disks to the program inside.
+/// The environment variable that passes the directory for the hosts' disks into the lab.
 pub const DIRECTORY: &str = "SYSTOLE_LAB_DIRECTORY";
 
-/// Returns the directory for the hosts' disks; it is removed when the lab has ended.
+/// Returns the directory for the hosts' disks. It is removed when the lab exits.
 pub fn directory() -> std::path::PathBuf {
     std::env::var_os(DIRECTORY).map_or_else(std::env::temp_dir, Into::into)
 }
 
-/// Runs a program (usually this one again) in a new lab and waits for it. When this process is
-/// killed, the lab and all in it go with it. What the hosts wrote is kept only after a failure,
-/// and only if `keep_failed`.
+/// Runs a program, usually this one, in a new lab and waits for it. Killing this process terminates
+/// the whole lab. The hosts' disks are kept only if the program fails and `keep_failed` is set.
 ///
 /// # Errors
-/// `unshare` could not be started, or there is no place for the hosts' disks.
+/// Returns an error if `unshare` cannot be started, or the disk directory cannot be created or
+/// removed.
 pub fn run_inside(
     program: &Path,
     arguments: &[OsString],
@@ -119,14 +117,15 @@ pub fn run_inside(
     status
 }
 
-/// overlayfs leaves a `work` directory that even its owner must open before it can be removed.
+/// Makes the `work` directories of overlayfs accessible. Even their owner cannot remove them
+/// otherwise.
 fn open_work_directories(directory: &Path) {
     use std::os::unix::fs::PermissionsExt as _;
     let below = |path: &Path| std::fs::read_dir(path).into_iter().flatten().flatten();
     for host in below(directory) {
         for entry in below(&host.path()) {
             let work = entry.path().join("work");
-            // what stays closed is named by the removal that follows
+            // If this fails, the subsequent removal reports the error.
             let _opened = std::fs::set_permissions(&work, std::fs::Permissions::from_mode(0o700));
         }
     }
@@ -138,7 +137,8 @@ fn run_in(program: &Path, arguments: &[OsString], directory: &Path) -> std::io::
     command.env(INSIDE, if is_root() { "root" } else { "user" });
     let path = std::env::var("PATH").unwrap_or_default();
     command.env("PATH", format!("{path}:/usr/sbin:/sbin:/usr/bin:/bin"));
-    // Ctrl-C goes to the whole foreground group; the inner process cleans up, this one waits
+    // Ctrl-C signals the whole foreground group. The inner process must clean up while this one
+    // waits.
     let mut child = command.process_group(0).spawn()?;
     let group = nix::unistd::Pid::from_raw(i32::try_from(child.id()).unwrap_or(0));
     let forward = signals_to(group)?;
@@ -147,10 +147,12 @@ fn run_in(program: &Path, arguments: &[OsString], directory: &Path) -> std::io::
     status
 }
 
-/// While alive, hands SIGINT and SIGTERM on to a group as SIGINT, so that Ctrl-C ends a lab in order.
+/// A guard that forwards SIGINT and SIGTERM to a process group as SIGINT, so that Ctrl-C shuts a
+/// lab down cleanly.
 #[derive(Debug)]
 struct Forward {
-    /// What was blocked before: the next lab's processes would inherit what is blocked now.
+    /// The previous signal mask. It is restored on drop, because the next lab would inherit the
+    /// blocked signals.
     former: nix::sys::signal::SigSet,
     stop: Option<std::sync::mpsc::Sender<()>>,
     thread: Option<std::thread::JoinHandle<()>>,
@@ -162,7 +164,7 @@ impl Drop for Forward {
         if let Some(thread) = self.thread.take() {
             let _ended = thread.join();
         }
-        // fails for a malformed set only, and this one came from the kernel
+        // This fails only for an invalid set, and this set came from the kernel.
         let _restored = self.former.thread_set_mask();
     }
 }
@@ -184,7 +186,7 @@ fn signals_to(group: nix::unistd::Pid) -> std::io::Result<Forward> {
                 _ => return,
             }
             if let Ok(Some(_signal)) = signals.read_signal() {
-                // the group may be gone already
+                // The group may have exited already.
                 let _sent = killpg(group, Signal::SIGINT);
             }
         }

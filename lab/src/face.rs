@@ -1,4 +1,4 @@
-//! What the lab's commands have in common: how they speak, wait and get into a lab.
+//! Helpers shared by the lab's commands: printing, sleeping and entering a lab.
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -7,38 +7,39 @@ use std::time::Duration;
 use crate::enter;
 use crate::hosts::LabError;
 
-/// Prints a line of the result.
+/// Prints a result line to stdout.
 #[allow(clippy::print_stdout, reason = "a demo and a benchmark speak")]
 pub fn out(text: &str) {
     println!("{text}");
 }
 
-/// Prints a line of progress.
+/// Prints a progress line to stderr.
 #[allow(clippy::print_stderr, reason = "a demo and a benchmark speak")]
 pub fn note(text: &str) {
     eprintln!("{text}");
 }
 
-/// Prints an error and returns the exit status for it.
+/// Prints an error and returns a failure exit code.
 pub fn complain(text: &str) -> ExitCode {
     note(text);
     ExitCode::FAILURE
 }
 
-/// Sleeps.
+/// Blocks the current thread for the given time.
 #[allow(clippy::disallowed_methods, reason = "the lab has no executor to block")]
 pub fn pause(time: Duration) {
     std::thread::sleep(time);
 }
 
-/// Returns the arguments of this process.
+/// Returns the arguments of this process, without the program name.
 pub fn own_arguments() -> Vec<OsString> {
     std::env::args_os().skip(1).collect()
 }
 
-/// Runs `inside` in a new lab, by starting this program again there with `arguments`.
+/// Runs `inside` in a new lab by re-executing this program there with `arguments`.
 ///
-/// `inside` returns whether all went well. With `keep_failed` the hosts' disks are kept after a failure.
+/// `inside` returns `true` on success. If `keep_failed` is set, the hosts' disks are kept after a
+/// failure.
 pub fn run_in_lab(
     arguments: &[OsString],
     keep_failed: bool,

@@ -1,4 +1,4 @@
-//! The hosts of a lab, the wires between them, and what can happen to either.
+//! The hosts of a lab, their network links, and fault injection for both.
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -16,26 +16,26 @@ use nix::unistd::Pid;
 
 use crate::face::pause;
 
-/// A host is up within 100 ms; one that takes this long never comes.
+/// The boot timeout. A host normally boots within 100 ms.
 const BOOT_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// What went wrong in the lab itself.
+/// An error in the lab's own infrastructure.
 #[derive(Debug, thiserror::Error)]
 pub enum LabError {
-    /// A program of the lab failed.
+    /// A command failed.
     #[error("`{command}` failed: {reason}")]
     Command { command: String, reason: String },
-    /// A file or process of the lab failed.
+    /// A file or process operation failed.
     #[error("failed to {what}")]
     Io {
         what: String,
         #[source]
         source: io::Error,
     },
-    /// The journal of the test agent shows what must not be.
+    /// The test agent's journal shows a violated invariant.
     #[error("{0}")]
     Journal(String),
-    /// A host did not come up.
+    /// A host failed to boot.
     #[error("host {host} did not come up: {reason}")]
     Boot { host: String, reason: String },
 }
@@ -45,7 +45,8 @@ pub fn io_error(what: impl Into<String>) -> impl FnOnce(io::Error) -> LabError {
     move |source| LabError::Io { what, source }
 }
 
-/// Runs a program of the lab and wants it to succeed.
+/// Runs a program in the lab, outside any host, and returns its stdout. A non-zero exit status is
+/// an error.
 pub fn run<S: AsRef<OsStr>>(program: &str, arguments: &[S]) -> Result<String, LabError> {
     let shown = || {
         arguments
@@ -68,17 +69,18 @@ pub fn ip(line: &str) -> Result<String, LabError> {
     run("ip", &line.split_whitespace().collect::<Vec<_>>())
 }
 
-/// What a host is to be.
+/// The specification of a lab host.
 #[derive(Clone, Debug)]
 pub struct HostPlan {
-    /// Its hostname; the others find it by that in /etc/hosts.
+    /// The host name, which is listed in `/etc/hosts` on all hosts.
     pub name: String,
-    /// One address a link, best first; link K is on bridge `brK`.
+    /// One address per link, preferred link first. Link K is on the bridge `brK`.
     pub addresses: Vec<Ipv4Addr>,
 }
 
 impl HostPlan {
-    /// Plans `count` hosts `ser1`, `ser2`, … on `links` links: 172.25.K.N on link K.
+    /// Returns `count` hosts named `ser1`, `ser2` and so on, each with `links` links. Host N has
+    /// the address 172.25.K.N on link K.
     pub fn numbered(count: u8, links: u8) -> Vec<Self> {
         (1..=count)
             .map(|n| Self {
@@ -96,7 +98,7 @@ pub struct Lab {
     directory: PathBuf,
 }
 
-/// One host: a machine as far as its processes can tell.
+/// One host, which its processes see as a separate machine.
 #[derive(Debug)]
 pub struct Host {
     plan: HostPlan,
@@ -105,7 +107,8 @@ pub struct Host {
     /// The program whose `lab-init` becomes the host's first process.
     program: PathBuf,
     running: Option<Running>,
-    /// Grows with each boot: a dead host's devices vanish late, so each boot has its own names.
+    /// The number of boots. It is part of the network device names, because a dead host's devices
+    /// disappear only after a delay.
     boots: u32,
 }
 
@@ -116,18 +119,15 @@ struct Running {
 }
 
 impl Lab {
-    /// Makes the bridges and boots the hosts. Must be called inside a lab (see [`crate::enter`]).
+    /// Creates the bridges and boots the hosts. Must be called inside a lab (see [`crate::enter`]).
     ///
-    /// `program lab-init NAME DISK READY` must call [`crate::init::run`]; `directory` keeps the
+    /// `program lab-init NAME DISK READY` must call [`crate::init::run`]. `directory` holds the
     /// hosts' disks and should be new.
-    ///
-    /// # Errors
-    /// What could not be made.
     pub fn new(plans: &[HostPlan], program: &Path, directory: &Path) -> Result<Self, LabError> {
         ip("link set lo up")?;
         let links = plans.iter().map(|plan| plan.addresses.len()).max().unwrap_or(0);
         for link in 0..links {
-            // without a fixed address a bridge changes it when a node dies
+            // Without a fixed MAC address, a bridge changes its address when a host dies.
             ip(&format!(
                 "link add br{link} address 02:00:00:00:00:{:02x} type bridge forward_delay 0",
                 link + 1
@@ -144,7 +144,7 @@ impl Lab {
                 plans.iter().fold(String::from("127.0.0.1 localhost\n"), |mut text, plan| {
                     for (link, address) in plan.addresses.iter().enumerate() {
                         let suffix = if link == 0 { String::new() } else { format!("-link{link}") };
-                        // writing to a String cannot fail
+                        // Writing to a `String` cannot fail.
                         let _infallible = writeln!(text, "{address} {}{suffix}", plan.name);
                     }
                     text
@@ -165,15 +165,12 @@ impl Lab {
         Ok(Self { hosts, directory: directory.to_owned() })
     }
 
-    /// Returns the hosts in the order of their plans.
+    /// Returns the hosts in the order in which they were specified.
     pub fn hosts(&self) -> &[Host] {
         &self.hosts
     }
 
-    /// Returns the host with this name.
-    ///
-    /// # Errors
-    /// There is none.
+    /// Returns the host with this name, or an error if there is none.
     pub fn host(&mut self, name: &str) -> Result<&mut Host, LabError> {
         self.hosts.iter_mut().find(|host| host.plan.name == name).ok_or_else(|| LabError::Boot {
             host: name.to_owned(),
@@ -181,14 +178,16 @@ impl Lab {
         })
     }
 
-    /// Returns where the hosts' disks are.
+    /// Returns the directory that holds the hosts' disks.
     pub fn directory(&self) -> &Path {
         &self.directory
     }
 }
 
-/// Lets go on who has entered a host and stands still because its program does (`nsenter` does that):
-/// the kernel ends a host only when the last of its processes was collected.
+/// Sends SIGCONT to the `nsenter` processes that have entered a host.
+///
+/// `nsenter` stops itself when its child is stopped and then cannot reap it. The kernel destroys a
+/// host only after all its processes have been reaped.
 fn continue_enterers(init: Pid) {
     let target = init.to_string();
     let all = fs::read_dir("/proc").into_iter().flatten().flatten();
@@ -204,11 +203,11 @@ fn continue_enterers(init: Pid) {
     }
 }
 
-/// The kernel's mark of a process that ends (`PF_EXITING`).
+/// The kernel's `PF_EXITING` flag, which marks a terminating process.
 const EXITING: u32 = 4;
 
-/// Tells whether a process runs. One that ends does not, although the first process of a host stays until
-/// the last one there was collected, which takes long on a busy machine.
+/// Returns `true` if a process exists and is not exiting. A host's init process lingers until all
+/// other processes are reaped, which is slow on a busy machine.
 fn is_alive(process: Pid) -> bool {
     let stat = fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
     let fields = stat.rsplit_once(") ").map_or("", |(_, fields)| fields);
@@ -225,7 +224,6 @@ impl Drop for Lab {
 }
 
 impl Host {
-    /// Returns the hostname.
     pub fn name(&self) -> &str {
         &self.plan.name
     }
@@ -235,18 +233,18 @@ impl Host {
         self.plan.addresses.get(link).copied()
     }
 
-    /// Tells whether the host is up.
+    /// Returns `true` if the host is powered on and running.
     pub fn is_up(&self) -> bool {
         let is_on = !crate::power::is_off(self.lab(), &self.plan.name);
         is_on && self.running.as_ref().is_some_and(|running| is_alive(running.init))
     }
 
-    /// Returns the process id of the host's first process, as the lab sees it.
+    /// Returns the id of the host's init process in the lab's PID namespace.
     pub fn init_pid(&self) -> Option<i32> {
         self.running.as_ref().map(|running| running.init.as_raw())
     }
 
-    /// Returns the directory that all hosts see.
+    /// Returns the lab directory, which all hosts can access.
     fn lab(&self) -> &Path {
         self.directory.parent().unwrap_or(Path::new("/"))
     }
@@ -255,10 +253,8 @@ impl Host {
         format!("{side}{}-{}-{link}", self.number + 1, self.boots)
     }
 
-    /// Boots the host: fresh /run and memory, the disk as it was left.
-    ///
-    /// # Errors
-    /// Which step failed.
+    /// Boots the host with an empty `/run` and its disk as it was left. Does nothing if the host is
+    /// up.
     pub fn boot(&mut self) -> Result<(), LabError> {
         if self.is_up() {
             return Ok(());
@@ -333,36 +329,38 @@ impl Host {
         Ok(())
     }
 
-    /// Takes a link's cable out of the bridge's side.
+    /// Disconnects a link by taking its bridge port down.
     ///
     /// # Errors
-    /// The host is down, or `ip` failed.
+    /// Returns an error if the host is down or `ip` fails.
     pub fn cut(&self, link: usize) -> Result<(), LabError> {
         ip(&format!("link set {} down", self.device('p', link))).map(drop)
     }
 
-    /// Puts a link's cable back.
+    /// Reconnects a link.
     ///
     /// # Errors
-    /// The host is down, or `ip` failed.
+    /// Returns an error if the host is down or `ip` fails.
     pub fn mend(&self, link: usize) -> Result<(), LabError> {
         ip(&format!("link set {} up", self.device('p', link))).map(drop)
     }
 
-    /// Power loss: first every link goes down, so that no closing packet helps, then all
-    /// processes end at once. The disk stays.
+    /// Simulates a power loss. All links go down first, so that peers receive no closing packets,
+    /// and then all processes are killed. The disk is kept.
     ///
     /// # Errors
-    /// A link could not be cut.
+    /// Returns an error if a link cannot be cut.
     pub fn crash(&mut self) -> Result<(), LabError> {
         self.crash_and(|| ())
     }
 
-    /// As [`Host::crash`]; `note` is called when nothing acts there any more, and before the kernel has
-    /// cleared up, which takes longer than the others need to notice when the machine is busy.
+    /// Like [`Host::crash`], but calls `note` right after killing the host's processes.
+    ///
+    /// `note` runs before the kernel's cleanup, which on a busy machine can take longer than the
+    /// other nodes need to detect the loss.
     ///
     /// # Errors
-    /// A link could not be cut.
+    /// Returns an error if a link cannot be cut.
     pub fn crash_and<T>(&mut self, note: impl FnOnce() -> T) -> Result<T, LabError> {
         for link in 0..self.plan.addresses.len() {
             self.cut(link)?;
@@ -373,7 +371,7 @@ impl Host {
         Ok(noted)
     }
 
-    /// The kernel ends everything in a process namespace with its first process.
+    /// Kills the host's init process, which makes the kernel kill its whole PID namespace.
     fn kill_all(&self) {
         if let Some(running) = &self.running {
             let _gone = kill(running.init, Signal::SIGKILL);
@@ -389,11 +387,11 @@ impl Host {
         }
     }
 
-    /// Stops every process of the host where it stands, as a hypervisor does that pauses a guest;
-    /// its kernel, which is ours, is silenced by taking its cables out.
+    /// Suspends all processes of the host, like a hypervisor pausing a guest. The links are cut
+    /// too, because the shared kernel would otherwise keep responding.
     ///
     /// # Errors
-    /// /proc could not be read, or a link could not be cut.
+    /// Returns an error if `/proc` cannot be read or a link cannot be cut.
     pub fn pause(&self) -> Result<(), LabError> {
         for link in 0..self.plan.addresses.len() {
             self.cut(link)?;
@@ -401,10 +399,10 @@ impl Host {
         self.signal_all(Signal::SIGSTOP)
     }
 
-    /// Lets a paused host go on.
+    /// Resumes a paused host.
     ///
     /// # Errors
-    /// /proc could not be read, or a link could not be mended.
+    /// Returns an error if `/proc` cannot be read or a link cannot be reconnected.
     pub fn resume(&self) -> Result<(), LabError> {
         self.signal_all(Signal::SIGCONT)?;
         if let Some(running) = &self.running {
@@ -418,16 +416,16 @@ impl Host {
 
     fn signal_all(&self, signal: Signal) -> Result<(), LabError> {
         for pid in self.processes()? {
-            // it may have ended meanwhile
+            // The process may have exited in the meantime.
             let _sent = kill(pid, signal);
         }
         Ok(())
     }
 
-    /// Returns the host's processes, as the lab numbers them, without its first one.
+    /// Returns the ids of the host's processes in the lab's PID namespace, excluding init.
     ///
     /// # Errors
-    /// /proc could not be read.
+    /// Returns an error if `/proc` cannot be read.
     pub fn processes(&self) -> Result<BTreeSet<Pid>, LabError> {
         let Some(running) = &self.running else { return Ok(BTreeSet::new()) };
         let space = |pid: i32| fs::read_link(format!("/proc/{pid}/ns/pid")).ok();
@@ -449,7 +447,7 @@ impl Host {
     /// Returns the processes whose command line contains `words`.
     ///
     /// # Errors
-    /// /proc could not be read.
+    /// Returns an error if `/proc` cannot be read.
     pub fn processes_like(&self, words: &str) -> Result<Vec<Pid>, LabError> {
         let like = |pid: &Pid| {
             let line = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
@@ -458,23 +456,23 @@ impl Host {
         Ok(self.processes()?.into_iter().filter(like).collect())
     }
 
-    /// Kills the processes whose command line contains `words`; returns how many.
+    /// Kills the processes whose command line contains `words`, and returns their number.
     ///
     /// # Errors
-    /// /proc could not be read.
+    /// Returns an error if `/proc` cannot be read.
     pub fn kill(&self, words: &str) -> Result<usize, LabError> {
         let found = self.processes_like(words)?;
         for pid in &found {
-            // it may have ended meanwhile
+            // The process may have exited in the meantime.
             let _sent = kill(*pid, Signal::SIGKILL);
         }
         Ok(found.len())
     }
 
-    /// Prepares a program to run on the host, as a person logged in there would run it.
+    /// Builds a command that runs on the host with the environment of a root login.
     ///
     /// # Errors
-    /// The host is down.
+    /// Returns an error if the host is down.
     pub fn command<S: AsRef<OsStr>>(&self, words: &[S]) -> Result<Command, LabError> {
         let Some(running) = &self.running else {
             return Err(LabError::Boot {
@@ -499,10 +497,11 @@ impl Host {
         Ok(command)
     }
 
-    /// Runs a program on the host to its end.
+    /// Runs a program on the host and waits for it.
     ///
     /// # Errors
-    /// The host is down, or the program could not be started; not its exit status.
+    /// Returns an error if the host is down or the program cannot be started. A non-zero exit
+    /// status is not an error.
     pub fn run<S: AsRef<OsStr>>(&self, words: &[S]) -> Result<Output, LabError> {
         self.command(words)?
             .stdin(Stdio::null())
@@ -510,11 +509,11 @@ impl Host {
             .map_err(io_error(format!("run a program on {}", self.plan.name)))
     }
 
-    /// Starts a program on the host that goes on by itself; its output goes to a file beside the
-    /// host's disk.
+    /// Starts a background program on the host. Its output is appended to the file `log` in the
+    /// host's directory.
     ///
     /// # Errors
-    /// The host is down, or the program could not be started.
+    /// Returns an error if the host is down or the program cannot be started.
     pub fn start<S: AsRef<OsStr>>(&self, words: &[S], log: &str) -> Result<Child, LabError> {
         let log = fs::OpenOptions::new()
             .create(true)
@@ -534,7 +533,7 @@ impl Host {
     /// Writes a file on the host.
     ///
     /// # Errors
-    /// The host is down, or it could not be written.
+    /// Returns an error if the host is down or the file cannot be written.
     pub fn write_file(&self, path: &str, text: &str) -> Result<(), LabError> {
         let mut child = self
             .command(&[
@@ -559,8 +558,9 @@ impl Host {
     }
 }
 
-/// Tells whether a variable of the caller's environment also counts on a host. Those of a login on the machine do
-/// not: they point into its homes, or start programs there.
+/// Returns `true` if an environment variable is passed on to hosts. Variables of the outer login
+/// session are not, because they refer to its home directory or start programs on the outer
+/// machine.
 fn is_for_hosts(name: &OsStr) -> bool {
     let name = name.to_string_lossy();
     let shared = ["PATH", "TERM", "TZ", "LANG"].contains(&&*name) || name.starts_with("LC_");

@@ -1,4 +1,5 @@
-//! The first process of a host: makes it a machine of its own, then reaps what agents leave behind.
+//! The init process of a lab host. It isolates the host's file system and then reaps orphaned
+//! processes.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,9 +9,8 @@ use std::path::{Path, PathBuf};
 use nix::mount::{MsFlags, mount};
 use nix::sys::wait::{WaitPidFlag, waitpid};
 
-/// Directories of the machine that a host has its own changes of; empty ones that hide the machine's.
-/// Deeper ones have overlays of their own, so that directories can be made in them by a user who is
-/// nobody to the machine's own.
+/// The directories on which each host gets its own overlay. Subdirectories have separate overlays,
+/// so that an unprivileged user can create directories in them.
 const OVERLAID: [&str; 4] = ["/etc", "/var", "/var/lib", "/var/log"];
 const HIDDEN: [&str; 6] = [
     "/etc/corosync",
@@ -21,11 +21,11 @@ const HIDDEN: [&str; 6] = [
     "/var/log/pcsd",
 ];
 
-/// Homes of the machine's people. A host has its own, empty ones: a login there runs no profile of theirs, and a
-/// host that loses its power leaves none of its files or locks in them.
+/// The home directories, which each host replaces with empty ones. A login on a host therefore runs
+/// no profile of the outer machine, and a crash leaves no files or locks there.
 const HOMES: [&str; 2] = ["/root", "/home"];
 
-/// What went wrong while a host came up.
+/// An error while booting a host.
 #[derive(Debug, thiserror::Error)]
 #[error("failed to {what}")]
 pub struct InitError {
@@ -38,11 +38,11 @@ fn step<T, E: Into<io::Error>>(what: &str, done: Result<T, E>) -> Result<T, Init
     done.map_err(|e| InitError { what: what.to_owned(), source: e.into() })
 }
 
-/// Sets the host up and then only reaps, for ever. `disk` is where its changes of /etc and /var
-/// live on; `ready` is written when the host can be entered.
+/// Sets up the host and then reaps orphans forever. `disk` stores the host's changes to `/etc` and
+/// `/var`. `ready` is written once the host can be entered.
 ///
 /// # Errors
-/// The first step that failed; nothing of the host is left then, since its namespaces end with
+/// Returns the first step that failed. No cleanup is needed, because the host's namespaces end with
 /// this process.
 pub fn run(name: &str, disk: &Path, ready: &Path) -> Result<std::convert::Infallible, InitError> {
     step("set the hostname", nix::unistd::sethostname(name))?;
@@ -58,9 +58,10 @@ pub fn run(name: &str, disk: &Path, ready: &Path) -> Result<std::convert::Infall
         )
     };
     fresh("proc", "/proc")?;
-    // without its own, /sys/class/net would show the outer machine's devices
+    // Without a new sysfs, `/sys/class/net` would show the outer machine's devices.
     fresh("sysfs", "/sys")?;
-    // paths given to us may lie below /run or /var: open them before those are covered
+    // These paths may be under `/run` or `/var`, so they are opened before those directories are
+    // mounted over.
     let ready_file = step("open the ready file", fs::OpenOptions::new().write(true).open(ready))?;
     let needed = needed_directories(disk)?;
     let disk = hold(disk)?;
@@ -86,7 +87,8 @@ pub fn run(name: &str, disk: &Path, ready: &Path) -> Result<std::convert::Infall
     step("say that the host is ready", io::Write::write_all(&mut &ready_file, b"ready\n"))?;
     drop(ready_file);
     loop {
-        // WNOHANG would spin; a host with no process yet has nobody to wait for
+        // `WNOHANG` would spin. The call fails while the host has no other process, so sleep in
+        // that case.
         match waitpid(None, Some(WaitPidFlag::empty())) {
             Ok(_reaped) => {}
             Err(_nobody) => pause(),
@@ -99,24 +101,25 @@ fn pause() {
     std::thread::sleep(std::time::Duration::from_millis(50));
 }
 
-/// Returns a path to the directory that stays valid when what is above it gets covered.
+/// Returns a path to the directory that stays valid after one of its parents is mounted over.
 fn hold(directory: &Path) -> Result<PathBuf, InitError> {
     use std::os::fd::AsRawFd as _;
     let file = step("open the host's disk", fs::File::open(directory))?;
     let path = PathBuf::from(format!("/proc/self/fd/{}", file.as_raw_fd()));
-    // held for the life of the process: a host's disk is there as long as the host
+    // The descriptor stays open for the life of the process, because the host needs the directory
+    // as long as it runs.
     std::mem::forget(file);
     Ok(path)
 }
 
-/// A directory of the machine that must stay visible on the host.
+/// A directory of the outer machine that must stay visible on the host.
 struct Needed {
     path: PathBuf,
     held: PathBuf,
 }
 
-/// Returns the program's directory, the lab's and the one that has the hosts' disks, held open: they often lie in
-/// somebody's home or below /tmp.
+/// Opens the program's directory, the lab directory and the disks' directory if they are under a
+/// home directory or `/tmp`, which the host mounts over.
 fn needed_directories(disk: &Path) -> Result<Vec<Needed>, InitError> {
     let program = step("find the program", std::env::current_exe())?;
     let program = program.parent().unwrap_or(Path::new("/")).to_owned();
@@ -137,7 +140,7 @@ fn needed_directories(disk: &Path) -> Result<Vec<Needed>, InitError> {
 }
 
 impl Needed {
-    /// Binds the directory to its own path in what covers it now.
+    /// Bind-mounts the directory at its original path, on top of the mount that hides it.
     fn show_again(&self) -> Result<(), InitError> {
         let shown = self.path.display();
         step(&format!("make {shown}"), fs::create_dir_all(&self.path))?;
@@ -154,7 +157,7 @@ fn overlay(directory: &str, disk: &Path) -> Result<(), InitError> {
     for made in [&upper, &work] {
         step(&format!("make {}", made.display()), fs::create_dir_all(made))?;
     }
-    // names through /proc/self/fd are not taken by overlayfs in all kernels: resolve them
+    // Some kernels do not accept `/proc/self/fd` paths for overlayfs, so the paths are resolved.
     let real = |path: &Path| step("resolve the host's disk", fs::canonicalize(path));
     let user = if crate::enter::is_inside_as_root() { "" } else { ",userxattr" };
     let options = format!(
@@ -174,7 +177,7 @@ fn overlay(directory: &str, disk: &Path) -> Result<(), InitError> {
     )
 }
 
-/// Puts a directory of the host's own disk in the place of the machine's.
+/// Bind-mounts a directory of the host's disk over the outer machine's `directory`.
 fn own(directory: &str, disk: &Path) -> Result<(), InitError> {
     let mine = disk.join(format!("own{}", directory.replace('/', "-")));
     step(&format!("make {}", mine.display()), fs::create_dir_all(&mine))?;

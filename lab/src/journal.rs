@@ -1,5 +1,5 @@
-//! `ocf:test:journal`, an agent that writes down what is done to it in a file that all hosts see, and
-//! what that journal must never show.
+//! The test agent `ocf:test:journal`, which logs its actions to a file that all hosts share, and
+//! safety checks on that journal.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -8,10 +8,11 @@ use std::path::{Path, PathBuf};
 use crate::hosts::{LabError, io_error};
 use crate::overlay;
 
-/// Where agents of providers live.
+/// The directory of the OCF agents.
 const AGENTS: &str = "/usr/lib/ocf/resource.d";
 
-/// `ocf:test:journal`: takes its time, and writes down each begin and end of what it does.
+/// The script of `ocf:test:journal`. It logs the beginning and end of each action and can be
+/// configured to be slow.
 const SCRIPT: &str = r#"#!/bin/sh
 # Journal of every action: HOST RESOURCE ACTION begin|end
 journal=@JOURNAL@
@@ -65,11 +66,10 @@ exit 0
 /// One line of the journal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Where.
     pub host: String,
-    /// The resource; `*` for the loss of the host.
+    /// The resource ID, or `*` for an entry about the whole host.
     pub resource: String,
-    /// `start begin`, `stop end`, …
+    /// The action and its stage, such as `start begin` or `stop end`.
     pub what: String,
 }
 
@@ -80,18 +80,16 @@ impl Entry {
     }
 }
 
-/// What the test agent was told to do, on every host, in the order it happened.
+/// A chronological log of the test agent's actions on all hosts.
 #[derive(Clone, Debug)]
 pub struct Journal {
     path: PathBuf,
 }
 
 impl Journal {
-    /// Puts the agent where hosts that are booted later find it. The machine's own directory is not
-    /// touched: what is laid over it is seen in this lab only.
+    /// Creates the journal and installs the agent for hosts that boot later.
     ///
-    /// # Errors
-    /// The journal could not be read or written, or shows what must not be.
+    /// The agent is installed in an overlay mount that is visible only in this lab.
     pub fn install(directory: &Path) -> Result<Self, LabError> {
         let path = directory.join("journal");
         fs::write(&path, "").map_err(io_error("make the journal"))?;
@@ -102,7 +100,7 @@ impl Journal {
 
     /// Installs the same agent as `ocf:test:roles`, which also advertises `promote` and `demote`.
     pub fn install_promotable(&self) -> Result<(), LabError> {
-        // the directory exists only in this lab's overlay
+        // The directory exists only in this lab's overlay, so the real machine is not modified.
         std::os::unix::fs::symlink("journal", Path::new(AGENTS).join("test/roles"))
             .map_err(io_error("install the agent ocf:test:roles"))
     }
@@ -111,28 +109,27 @@ impl Journal {
         &self.path
     }
 
-    /// Notes that a host lost its power: nothing runs there any more.
-    ///
-    /// # Errors
-    /// The journal could not be read or written, or shows what must not be.
+    /// Records that a host lost power, which ends all resources on that host.
     pub fn lost(&self, host: &str) -> Result<(), LabError> {
         use std::io::Write as _;
         let file = fs::OpenOptions::new().append(true).open(&self.path);
-        // one write, so that no other line gets into the middle
+        // Use a single write so that concurrent lines do not interleave.
         file.and_then(|mut file| file.write_all(format!("{host} * lost end\n").as_bytes()))
             .map_err(io_error("write the journal"))
     }
 
-    /// Returns a command that notes again and again that its host is alive.
+    /// Returns a shell command that appends an `alive` entry for its host to the journal every 50
+    /// ms.
     pub fn signs_of_life(&self) -> String {
         let note = format!("echo \"$(hostname) * alive\" >> {}", self.path.display());
         format!("setsid sh -c 'while {note}; do sleep 0.05; done' < /dev/null > /dev/null 2>&1 &")
     }
 
-    /// Wants that a host with [`Self::signs_of_life`] had ended when a resource was started on another one.
+    /// Checks that `host` was dead before `resource` started on another host. `host` must run
+    /// [`Self::signs_of_life`].
     ///
     /// # Errors
-    /// It had not, or the resource was not started there.
+    /// Returns an error if `host` was still alive, or if the resource never started elsewhere.
     pub fn check_ended_before_start(&self, host: &str, resource: &str) -> Result<(), LabError> {
         let entries = self.entries()?;
         let last = entries.iter().rposition(|entry| entry.host == host && entry.what == "alive");
@@ -147,53 +144,40 @@ impl Journal {
         }
     }
 
-    /// Returns all entries so far.
-    ///
-    /// # Errors
-    /// The journal could not be read or written, or shows what must not be.
+    /// Returns all entries written so far.
     pub fn entries(&self) -> Result<Vec<Entry>, LabError> {
         let text = fs::read_to_string(&self.path).map_err(io_error("read the journal"))?;
         Ok(text.lines().filter_map(Entry::parse).collect())
     }
 
-    /// Returns what was done to a resource, as `HOST: ACTION begin|end`.
-    ///
-    /// # Errors
-    /// The journal could not be read or written, or shows what must not be.
+    /// Returns the entries of a resource, formatted as `HOST: ACTION begin|end`.
     pub fn of(&self, resource: &str) -> Result<Vec<String>, LabError> {
         let entries = self.entries()?.into_iter();
         let mine = entries.filter(|entry| entry.resource == resource);
         Ok(mine.map(|entry| format!("{}: {}", entry.host, entry.what)).collect())
     }
 
-    /// Counts entries of a resource with this action and stage.
-    ///
-    /// # Errors
-    /// The journal could not be read or written, or shows what must not be.
+    /// Counts the entries of a resource that have the given action and stage.
     pub fn count(&self, resource: &str, what: &str) -> Result<usize, LabError> {
         let entries = self.entries()?;
         Ok(entries.iter().filter(|entry| entry.resource == resource && entry.what == what).count())
     }
 
-    /// Returns how many entries there are, to compare later.
-    ///
-    /// # Errors
-    /// The journal could not be read or written, or shows what must not be.
+    /// Returns the number of entries.
     pub fn length(&self) -> Result<usize, LabError> {
         Ok(self.entries()?.len())
     }
 
-    /// Wants that no resource was ever active on two hosts at once.
-    ///
-    /// # Errors
-    /// The journal could not be read or written, or shows what must not be.
+    /// Checks that no resource was ever active on two hosts at once.
     pub fn check_never_twice(&self) -> Result<(), LabError> {
         check_never_twice(&self.entries()?)
     }
 }
 
-/// A resource is active on a host from the begin of a start to the end of a stop or the loss of the
-/// host; it must never be so on two.
+/// Checks that no resource was ever active on two hosts at once.
+///
+/// A resource counts as active from the beginning of its start until the end of its stop or the
+/// loss of the host.
 fn check_never_twice(entries: &[Entry]) -> Result<(), LabError> {
     let mut active: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (line, entry) in entries.iter().enumerate() {
@@ -225,10 +209,7 @@ fn check_never_twice(entries: &[Entry]) -> Result<(), LabError> {
     Ok(())
 }
 
-/// Proves that the check can fail.
-///
-/// # Errors
-/// The journal could not be read or written, or shows what must not be.
+/// Verifies that `check_never_twice` accepts valid sample journals and rejects invalid ones.
 pub fn check_the_check() -> Result<(), LabError> {
     let entries =
         |lines: &[&str]| lines.iter().copied().filter_map(Entry::parse).collect::<Vec<_>>();

@@ -1,7 +1,9 @@
-//! Hosts made of namespaces, faults and probes: what demo, benchmarks and end-to-end tests stand on.
+//! Simulated hosts, fault injection and probes for the demo, the benchmarks and the end-to-end
+//! tests.
 //!
-//! A lab is one set of namespaces with a bridge. Each host is a child of it with its own network, mounts,
-//! processes, hostname and memory, and the client is on the bridge. Of the product this crate knows only paths.
+//! A lab is a set of Linux namespaces with a network bridge. Each host runs inside the lab with its
+//! own network, mounts, processes, hostname and memory. The client is attached to the bridge. This
+//! crate depends only on the product's file paths.
 
 mod balancer_demo;
 pub mod bench;

@@ -1,4 +1,4 @@
-//! Lays an agent of a lab over the installed ones, so that only the lab sees it.
+//! Installs test agents in an overlay mount that is visible only inside the lab.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -7,8 +7,8 @@ use std::process::Command;
 
 use crate::hosts::{LabError, io_error};
 
-/// Puts an executable `name` into the directory `agents` as hosts that are booted later see it. What it is
-/// made of is kept below `directory`.
+/// Adds the executable `name` to the directory `agents` for hosts that boot later. The overlay's
+/// files are stored below `directory`.
 pub(crate) fn add_agent(
     directory: &Path,
     agents: &str,

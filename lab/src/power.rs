@@ -1,8 +1,8 @@
-//! The power switch of a lab, and `fence_lab`, the fence agent that uses it.
+//! The lab's simulated power switch and its fence agent, `fence_lab`.
 //!
-//! A host cannot reach another one's processes. So the agent leaves a request in a directory that
-//! all hosts see, and a thread outside the hosts takes the power away: links first, then everything
-//! at once, as in [`crate::Host::crash`].
+//! A host cannot reach another host's processes, so the agent writes a request to a shared
+//! directory. A thread outside the hosts then takes the target's links down and kills all its
+//! processes, like [`crate::Host::crash`].
 
 use std::fs;
 use std::io::Write as _;
@@ -20,10 +20,10 @@ use crate::face::pause;
 use crate::hosts::{LabError, io_error};
 use crate::overlay;
 
-/// Where distributions keep fence agents.
+/// The directory in which distributions install fence agents.
 const AGENTS: &str = "/usr/sbin";
 
-/// How often requests are looked for.
+/// The interval between polls for new requests.
 const INTERVAL: Duration = Duration::from_millis(2);
 
 const SCRIPT: &str = r#"#!/bin/sh
@@ -82,7 +82,7 @@ esac
 exit 0
 "#;
 
-/// See the module.
+/// A simulated power switch that serves requests from `fence_lab` until it is dropped.
 #[derive(Debug)]
 pub struct PowerSwitch {
     directory: PathBuf,
@@ -91,11 +91,10 @@ pub struct PowerSwitch {
 }
 
 impl PowerSwitch {
-    /// Puts the agent where hosts that are booted later find it, and begins to serve it. The machine's
-    /// own directory is not touched. `note` hears which host has lost its power.
+    /// Installs `fence_lab` in an overlay mount for hosts that boot later, and starts serving its
+    /// requests.
     ///
-    /// # Errors
-    /// What could not be made.
+    /// `note` is called with the name of each host that is powered off.
     pub fn install(lab: &Path, note: impl Fn(&str) + Send + 'static) -> Result<Self, LabError> {
         let directory = directory(lab);
         for part in ["requests", "done", "hosts"] {
@@ -115,19 +114,13 @@ impl PowerSwitch {
         Ok(Self { directory, ended, thread: Some(thread) })
     }
 
-    /// Breaks the switch, or mends it.
-    ///
-    /// # Errors
-    /// The file that says so could not be written.
+    /// Makes the switch fail all requests, or work again if `broken` is `false`.
     pub fn break_down(&self, broken: bool) -> std::io::Result<()> {
         let file = self.directory.join("broken");
         if broken { fs::write(file, "") } else { fs::remove_file(file) }
     }
 
-    /// Has the switch take this long from now on.
-    ///
-    /// # Errors
-    /// The file that says so could not be written.
+    /// Delays each later `off` or `reboot` action by `time`.
     pub fn slow_down(&self, time: Duration) -> std::io::Result<()> {
         fs::write(self.directory.join("slow"), format!("{}\n", time.as_secs_f64()))
     }
@@ -142,7 +135,7 @@ impl PowerSwitch {
         std::os::unix::fs::symlink(journal, self.directory.join("journal"))
     }
 
-    /// Tells whether the switch has accepted a request that it has not carried out yet.
+    /// Returns `true` if the switch has accepted a request and has not executed it yet.
     pub fn is_busy(&self) -> bool {
         fs::read_dir(self.directory.join("requests")).is_ok_and(|mut all| all.next().is_some())
     }
@@ -152,18 +145,19 @@ impl Drop for PowerSwitch {
     fn drop(&mut self) {
         self.ended.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
-            // nothing is left to be told of how it ended
+            // A panic of the thread cannot be reported from `drop`.
             let _ended = thread.join();
         }
     }
 }
 
-/// Returns where the switch of a lab is.
+/// Returns the directory of the lab's power switch.
 pub fn directory(lab: &Path) -> PathBuf {
     lab.join("power")
 }
 
-/// Tells the switch of a host that has booted: its first process, and its ends of the cables.
+/// Registers a booted host with the switch, given the PID of its init process and its network
+/// devices.
 pub fn connect(lab: &Path, host: &str, init: i32, devices: &[String]) -> std::io::Result<()> {
     let hosts = directory(lab).join("hosts");
     if !hosts.is_dir() {
@@ -172,22 +166,22 @@ pub fn connect(lab: &Path, host: &str, init: i32, devices: &[String]) -> std::io
     fs::write(hosts.join(host), format!("{init} {}\n", devices.join(" ")))
 }
 
-/// Tells whether the switch has taken the power from a host.
+/// Returns `true` if the switch has powered off the host.
 pub fn is_off(lab: &Path, host: &str) -> bool {
     let known = fs::read_to_string(directory(lab).join("hosts").join(host));
     known.is_ok_and(|text| text.is_empty())
 }
 
-/// Tells the switch that a host is no more: its process number may become another one's.
+/// Unregisters a host that has ended, because its PID may be reused.
 pub fn disconnect(lab: &Path, host: &str) {
     let file = directory(lab).join("hosts").join(host);
     if file.exists() {
-        // without it the host would only be switched off once more
+        // If the write fails, the host is at worst powered off a second time.
         let _forgotten = fs::write(file, "");
     }
 }
 
-/// Tells whether a request has waited for the delay of [`PowerSwitch::act_late`].
+/// Returns `true` if a request has waited for the delay set by [`PowerSwitch::act_late`].
 fn is_due(directory: &Path, request: &fs::DirEntry) -> bool {
     let delay = fs::read_to_string(directory.join("late")).ok().and_then(|ms| ms.parse().ok());
     let accepted = request.metadata().and_then(|file| file.modified());
@@ -195,7 +189,7 @@ fn is_due(directory: &Path, request: &fs::DirEntry) -> bool {
     delay.is_none_or(|ms| age >= Duration::from_millis(ms))
 }
 
-/// Does what agents ask for.
+/// Executes all power-off requests that are due.
 fn serve(directory: &Path, note: &impl Fn(&str)) {
     let Ok(requests) = fs::read_dir(directory.join("requests")) else { return };
     for request in requests.flatten() {
@@ -209,7 +203,7 @@ fn serve(directory: &Path, note: &impl Fn(&str)) {
         let mut words = known.split_whitespace();
         if let Some(init) = words.next().and_then(|init| init.parse().ok()) {
             for device in words {
-                // it is gone already when the host is
+                // Ignore errors, because the device no longer exists if the host has ended.
                 let _cut = Command::new("ip").args(["link", "set", device, "down"]).output();
             }
             let _gone = kill(Pid::from_raw(init), Signal::SIGKILL);

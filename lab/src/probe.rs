@@ -1,4 +1,4 @@
-//! A client's view: is an address answering, and for how long was it not.
+//! Pings an address to measure outages as a client sees them.
 
 use std::io;
 use std::mem::MaybeUninit;
@@ -12,7 +12,7 @@ use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::face::pause;
 
-/// Sends an ICMP echo request every 10 ms and notes each answer.
+/// A prober that sends an ICMP echo request every 10 ms and records the time of each reply.
 #[derive(Debug)]
 pub struct Prober {
     answers: Arc<Mutex<Vec<Instant>>>,
@@ -20,23 +20,23 @@ pub struct Prober {
     threads: Vec<JoinHandle<()>>,
 }
 
-/// Between two requests.
+/// The interval between echo requests.
 pub const PROBE_EVERY: Duration = Duration::from_millis(10);
 
-/// A time without an answer.
+/// A period without replies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Outage {
-    /// From the last answer before to the first one after.
+    /// The time from the last reply before the outage to the first reply after it.
     pub length: Duration,
-    /// From the fault to the first answer after it.
+    /// The time from the fault to the end of the outage.
     pub since_fault: Duration,
 }
 
 impl Prober {
-    /// Begins to probe an address.
+    /// Starts probing an address.
     ///
     /// # Errors
-    /// A raw socket is not to be had (inside a lab it is).
+    /// Returns an error if a raw socket cannot be opened. Raw sockets are permitted inside a lab.
     pub fn start(address: Ipv4Addr) -> io::Result<Self> {
         let socket = Socket::new(Domain::IPV4, Type::RAW, Some(Protocol::ICMPV4))?;
         socket.set_read_timeout(Some(Duration::from_millis(50)))?;
@@ -49,7 +49,7 @@ impl Prober {
                 let mut sequence = 0_u16;
                 while !stop.load(Ordering::Relaxed) {
                     sequence = sequence.wrapping_add(1);
-                    // an unreachable address is what we are here to notice
+                    // Send errors are expected during an outage.
                     let _sent = socket.send_to(&echo_request(sequence), &target);
                     pause(PROBE_EVERY);
                 }
@@ -71,17 +71,17 @@ impl Prober {
         Ok(Self { answers, stop, threads: vec![sender, receiver] })
     }
 
-    /// Returns when the last answer came.
+    /// Returns the time of the last reply.
     pub fn last_answer(&self) -> Option<Instant> {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner).last().copied()
     }
 
-    /// Tells whether an answer came within the last 100 ms.
+    /// Returns `true` if a reply arrived within the last 100 ms.
     pub fn is_answering(&self) -> bool {
         self.last_answer().is_some_and(|at| at.elapsed() < PROBE_EVERY * 10)
     }
 
-    /// Waits for an answer later than `after`, at most `patience`.
+    /// Waits up to `timeout` for a reply later than `after`, and returns the time of that reply.
     pub fn wait_for_answer(&self, after: Instant, patience: Duration) -> Option<Instant> {
         let deadline = Instant::now() + patience;
         while Instant::now() < deadline {
@@ -97,8 +97,8 @@ impl Prober {
         None
     }
 
-    /// Returns the longest gap between answers that ends after `fault`; an address that is not
-    /// answering now has been gone until now.
+    /// Returns the longest gap between two replies that ends after `fault`. An outage that has not
+    /// ended yet is not counted.
     pub fn outage(&self, fault: Instant) -> Option<Outage> {
         let answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
         longest_gap(&answers, fault)
@@ -120,13 +120,13 @@ impl Drop for Prober {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         for thread in self.threads.drain(..) {
-            // a prober that panicked has nothing more to say
+            // A panic of the thread cannot be reported from `drop`.
             let _ended = thread.join();
         }
     }
 }
 
-/// An ICMP echo request (RFC 792) with its checksum.
+/// Builds an ICMP echo request (RFC 792), including its checksum.
 fn echo_request(sequence: u16) -> [u8; 16] {
     let mut packet = [0_u8; 16];
     packet[0] = 8;

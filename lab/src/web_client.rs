@@ -1,4 +1,4 @@
-//! A client of a web service: it asks all the time, and notes who answered and what failed.
+//! An HTTP client that polls a web service and records responses and failures.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read as _, Write as _};
@@ -10,16 +10,16 @@ use std::time::{Duration, Instant};
 
 use crate::face::pause;
 
-/// A person would not wait longer.
+/// The connect and read timeout, chosen as the longest time that a user would wait.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Between two requests.
+/// The pause between requests.
 const EVERY: Duration = Duration::from_millis(20);
 
-/// One request: when it ended, and what came back.
+/// The completion time of a request and its response body, or `None` if the request failed.
 type Request = (Instant, Option<String>);
 
-/// Asks an address for its first page until it is dropped.
+/// A client that requests `/` from an address repeatedly until it is dropped.
 #[derive(Debug)]
 pub struct WebClient {
     requests: Arc<Mutex<Vec<Request>>>,
@@ -27,21 +27,21 @@ pub struct WebClient {
     thread: Option<JoinHandle<()>>,
 }
 
-/// What a client saw.
+/// Statistics about a client's requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Seen {
-    /// Answers by their text.
+    /// The number of responses for each response body.
     pub answers: BTreeMap<String, usize>,
-    /// Requests that were not answered.
+    /// The number of failed requests.
     pub failed: usize,
-    /// The longest time between two answers.
+    /// The longest time between two successful responses.
     pub longest_gap: Duration,
 }
 
-/// Asks once for the first page.
+/// Requests `/` once and returns the response body.
 ///
 /// # Errors
-/// There is no answer with status 200.
+/// Returns an error unless a response with status 200 arrives.
 pub fn ask(address: SocketAddr) -> io::Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, PATIENCE)?;
     stream.set_read_timeout(Some(PATIENCE))?;
@@ -54,7 +54,7 @@ pub fn ask(address: SocketAddr) -> io::Result<String> {
 }
 
 impl WebClient {
-    /// Begins to ask.
+    /// Starts sending requests in a background thread.
     pub fn start(address: SocketAddr) -> Self {
         let (requests, stop) = (Arc::new(Mutex::new(Vec::new())), Arc::new(AtomicBool::new(false)));
         let thread = {
@@ -72,13 +72,13 @@ impl WebClient {
         Self { requests, stop, thread: Some(thread) }
     }
 
-    /// Returns what was seen since then.
+    /// Returns statistics about the requests that completed at or after `since`.
     pub fn seen(&self, since: Instant) -> Seen {
         let all = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
         sum_up(all.iter().filter(|(at, _)| *at >= since))
     }
 
-    /// Returns when the last request since then failed.
+    /// Returns the time of the last failed request at or after `since`.
     pub fn last_failure(&self, since: Instant) -> Option<Instant> {
         let all = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
         let mut failed = all.iter().rev().filter(|(at, answer)| *at >= since && answer.is_none());
@@ -105,7 +105,7 @@ impl Drop for WebClient {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
-            // one that has panicked has nothing more to tell
+            // A panic of the thread cannot be reported from `drop`.
             let _ended = thread.join();
         }
     }

@@ -1,4 +1,4 @@
-//! A web server in the lab itself: a socket on one of the lab's own addresses.
+//! A minimal web server that listens on one of the lab's own addresses, outside the hosts.
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{Shutdown, SocketAddrV4, TcpListener, TcpStream};
@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use socket2::{Domain, Socket, Type};
 
-/// As many clients may come at the same time.
+/// The maximum number of connections waiting to be accepted.
 const WAITING_MAX: i32 = 4096;
 
-/// A client has its request ready.
+/// The read timeout. It is short because clients send their request immediately.
 const PATIENCE: Duration = Duration::from_millis(100);
 
-/// Answers requests with one page until it is dropped, and refuses connections from then on.
+/// A server that responds to every request with the same page. After it is dropped, connections are
+/// refused.
 #[derive(Debug)]
 pub struct WebServer {
     socket: Socket,
@@ -21,7 +22,7 @@ pub struct WebServer {
 }
 
 impl WebServer {
-    /// Begins to answer.
+    /// Starts serving `page` on `address`.
     pub fn start(address: SocketAddrV4, page: &str) -> io::Result<Self> {
         let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
         socket.set_reuse_address(true)?;
@@ -31,7 +32,7 @@ impl WebServer {
         let answer = format!("HTTP/1.0 200 OK\r\nContent-Length: {}\r\n\r\n{page}", page.len());
         let thread = std::thread::spawn(move || {
             while let Ok((client, _)) = listener.accept() {
-                // a check connects and says nothing
+                // Ignore errors, because a health check connects without sending a request.
                 let _gone = serve(client, &answer);
             }
         });
@@ -49,7 +50,7 @@ fn serve(mut client: TcpStream, answer: &str) -> io::Result<()> {
 
 impl Drop for WebServer {
     fn drop(&mut self) {
-        // the kernel refuses connections from here on, and the thread waits for none any more
+        // The shutdown makes the kernel refuse new connections and unblocks the thread's `accept`.
         let _closed = self.socket.shutdown(Shutdown::Both);
         if let Some(thread) = self.thread.take() {
             let _ended = thread.join();

@@ -1,4 +1,4 @@
-//! From an operation to the program that does it: which file, which arguments, which environment.
+//! Maps an operation to the program, arguments and environment that execute it.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -9,23 +9,23 @@ use model::{AgentAction, AgentSpec, ExecStatus, OcfCode, Operation};
 use crate::core::{Outcome, timed_out};
 use crate::paths::Paths;
 
-/// Pacemaker's feature set that agents branch on.
+/// The Pacemaker feature set reported to agents, some of which change behavior based on it.
 const FEATURE_SET: &str = "3.20.5";
 
-/// Where an agent is.
+/// The location of a resource agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Located {
-    /// A file of the OCF tree.
+    /// A file in the OCF directory tree.
     Ocf(PathBuf),
     /// An init script.
     Lsb(PathBuf),
-    /// A unit of systemd, by its name in the configuration.
+    /// A systemd unit, named as in the configuration.
     Unit(String),
-    /// One of ours, because no file of that name is installed.
+    /// A built-in agent, used because no file of that name is installed.
     Ours,
 }
 
-/// Finds an agent: an installed file first, ours only where there is none.
+/// Locates an agent. An installed file takes precedence over a built-in agent.
 pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<Located, String> {
     let class = agent.class.as_str();
     let plain = |name: &str| !name.is_empty() && !name.starts_with('.') && !name.contains('/');
@@ -62,7 +62,7 @@ pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<Located, String
         "systemd" => Err(format!(
             "{agent} needs systemd, which does not run on this node; use an ocf: or lsb: agent"
         )),
-        // these are not run like other agents, see `fence_device`
+        // Fence agents are run by `fence_device` instead.
         "stonith" => Err(format!("{agent} is a fence device")),
         other => Err(format!(
             "{agent}: resource class `{other}` is not known; use ocf, lsb, service or systemd"
@@ -70,7 +70,7 @@ pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<Located, String
     }
 }
 
-/// Returns what to run for an operation, in an environment that begins as `inherited`.
+/// Returns the program that executes an operation. Its environment is based on `inherited`.
 pub(crate) fn program(
     paths: &Paths,
     inherited: BTreeMap<String, String>,
@@ -139,7 +139,7 @@ fn ocf_environment(
     set("OCF_RESOURCE_TYPE", &operation.agent.kind);
     set("OCF_RESOURCE_PROVIDER", operation.agent.provider.as_deref().unwrap_or("heartbeat"));
     set("OCF_EXIT_REASON_PREFIX", exec::EXIT_REASON_PREFIX);
-    // Agents log to stderr then, which ends up in our log with the resource's name.
+    // These settings make agents log to stderr, which the executor logs with the resource name.
     set("HA_LOGFACILITY", "none");
     set("HA_logfacility", "none");
     set("HA_use_logd", "no");
@@ -169,7 +169,8 @@ pub(crate) fn not_installed(reason: String) -> Outcome {
     }
 }
 
-/// Returns the result of an operation that lacks a value which is kept out of the document.
+/// Returns the result of an operation for which a secret parameter, stored outside the CIB, is
+/// missing.
 pub(crate) fn no_secrets(reason: String) -> Outcome {
     Outcome {
         status: ExecStatus::NoSecrets,
@@ -179,7 +180,8 @@ pub(crate) fn no_secrets(reason: String) -> Outcome {
     }
 }
 
-/// Returns a scrubber for the output of an operation's agent, which goes to the log and the status section.
+/// Returns a scrubber that removes secrets from agent output before it reaches the log or the
+/// status section.
 pub(crate) fn scrubber(
     paths: &Paths,
     operation: &Operation,
@@ -203,7 +205,7 @@ pub(crate) fn scrubber(
     scrubber
 }
 
-/// Reads the end of an execution as a result.
+/// Converts the exit of an agent process into an operation result.
 pub(crate) fn outcome(located: &Located, operation: &Operation, finished: &Finished) -> Outcome {
     const EACCES: i32 = 13;
     const ENOENT: i32 = 2;
@@ -249,7 +251,7 @@ pub(crate) fn outcome(located: &Located, operation: &Operation, finished: &Finis
             OcfCode::NotInstalled.code(),
             format!("{agent} cannot run: its first line names no interpreter (`#!/bin/sh`)"),
         ),
-        // The runner's affair, not the system's.
+        // An `errno` of 0 means that the error came from the runner process, not from the OS.
         Ending::NotStarted { errno: 0, reason } => {
             (ExecStatus::Error, OcfCode::UnknownError.code(), format!("{agent}: {reason}"))
         }
@@ -262,7 +264,8 @@ pub(crate) fn outcome(located: &Located, operation: &Operation, finished: &Finis
     Outcome { status, rc, exit_reason, exec_time_ms }
 }
 
-/// Init scripts' exit codes as OCF's: `status` has its own, other actions share 0 to 7.
+/// Maps an LSB exit code to an OCF code. `status` has its own codes. For other actions, 0 to 7 are
+/// the same in both standards.
 fn lsb_code(action: &str, code: i32) -> i32 {
     let mapped = match (action, code) {
         ("monitor" | "status", 0) => OcfCode::Ok,

@@ -1,4 +1,5 @@
-//! An action as the executor of this host runs it, for people who try an agent.
+//! Runs an agent action the same way as the local executor, so that users can test an agent
+//! manually.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -12,21 +13,23 @@ use crate::agent::{self, Located};
 use crate::core::Outcome;
 use crate::paths::Paths;
 
-/// An action that can be run.
+/// An agent action that is ready to run.
 #[derive(Clone, Debug)]
 pub struct Call {
-    /// What is run, with its whole environment.
+    /// The program to run, with its complete environment.
     pub program: Program,
     located: Located,
     operation: Operation,
 }
 
 impl Call {
-    /// Prepares an action. `file` is that of an agent which is not installed; `inherited` is the environment of
-    /// the executor itself, parts of which agents get.
+    /// Prepares an action.
+    ///
+    /// `file` is the path of an agent that is not installed. `inherited` is the executor's
+    /// environment, part of which is passed to the agent.
     ///
     /// # Errors
-    /// The agent is not on this host, or a value that is kept out of the configuration is not.
+    /// Returns an error if the agent or a secret parameter is missing on this host.
     pub fn new(
         paths: &Paths,
         file: Option<PathBuf>,
@@ -47,7 +50,7 @@ impl Call {
         Ok(Self { program, located, operation })
     }
 
-    /// Runs it to its end, or to the end of its time. Must be called in a runtime of tokio.
+    /// Runs the action until it completes or times out. Must be called within a tokio runtime.
     pub async fn run(&self) -> (Finished, Outcome) {
         let limits = Limits::within(Duration::from_millis(self.operation.timeout_ms));
         let finished = exec::run(&self.program, &limits, std::future::pending()).await;
@@ -56,10 +59,10 @@ impl Call {
     }
 }
 
-/// Returns the environment of the executor that runs on this host, if one does.
+/// Returns the environment of the executor on this host, or `None` if no executor is running.
 pub fn executor_environment() -> Option<BTreeMap<String, String>> {
     let processes = std::fs::read_dir("/proc").ok()?.flatten();
-    // a host made of namespaces has an executor of its own, which this one's /proc shows as well
+    // Compare mount namespaces, because `/proc` also lists the executors of simulated hosts.
     let host = |process: &Path| std::fs::read_link(process.join("ns/mnt")).ok();
     let here = host(Path::new("/proc/self"));
     let executor = processes
@@ -79,7 +82,7 @@ fn is_executor(process: &Path) -> bool {
     names_executor(&String::from_utf8_lossy(&line))
 }
 
-/// Tells whether a command line is `systole lrmd`, or `lrmd` where the program has that name.
+/// Returns `true` if a command line runs `systole lrmd` or a program named `lrmd`.
 fn names_executor(line: &str) -> bool {
     let mut words = line.split('\0');
     let program = words.next().unwrap_or_default();

@@ -1,8 +1,8 @@
 //! Gives the fencer priority over monitors at a fence device, which often allows only one login.
 //!
-//! The fencer runs in the node daemon and monitors run in the executor, so they agree through two file locks for
-//! each device. The kernel releases them when a process ends. A lock that cannot be used is skipped: it must never
-//! prevent a fencing.
+//! The fencer runs in the node daemon and monitors run in the executor, so they coordinate through
+//! two file locks per device. The kernel releases the locks when a process exits. An unusable lock
+//! is skipped, because it must never prevent fencing.
 
 use std::fs::{self, File, TryLockError};
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -14,7 +14,7 @@ use tokio::time::{sleep, timeout};
 /// The pause between two attempts to take a lock.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The longest time that the fencer waits for a monitor to end. The executor may hang.
+/// The maximum time that the fencer waits for a monitor to end, in case the executor hangs.
 const PREEMPT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The locks of one fence device on this host.
@@ -34,7 +34,7 @@ impl DeviceLogin {
         Self { fencer: file("fencer"), monitor: file("monitor") }
     }
 
-    /// Ends a running monitor, and keeps monitors away until the returned file is dropped.
+    /// Aborts a running monitor and blocks new monitors until the returned file is dropped.
     pub async fn preempt(&self) -> Option<File> {
         let mut held = None;
         let both = async {
@@ -47,13 +47,13 @@ impl DeviceLogin {
         held
     }
 
-    /// Waits until the fencer does not use the device, and marks it as used by a monitor.
+    /// Waits until the fencer is not using the device, then locks the device for a monitor.
     pub(crate) async fn begin_monitor(&self) -> Option<File> {
         let _free = lock(&self.fencer, File::try_lock).await;
         lock(&self.monitor, File::try_lock).await
     }
 
-    /// Completes when the fencer wants the device.
+    /// Completes when the fencer requests the device.
     pub(crate) async fn preempted(&self) {
         let is_locked = |file: File| matches!(file.try_lock(), Err(TryLockError::WouldBlock));
         while !open(&self.fencer).is_some_and(is_locked) {

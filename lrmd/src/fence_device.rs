@@ -1,5 +1,7 @@
-//! Fence devices as resources. A device is started when it answers, and its monitor asks it again:
-//! so it is known which nodes reach it. What it does to nodes is the fencer's affair.
+//! Runs start, stop and monitor operations for fence device resources.
+//!
+//! Start and monitor both check that the device responds, which shows which nodes can reach it.
+//! Fencing itself is done by the fencer.
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -20,10 +22,11 @@ use crate::paths::Paths;
 /// The default of `pcmk_monitor_retries`.
 const TRIES: u32 = 2;
 
-/// The pause between two tries.
+/// The pause between attempts.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// The time that an agent which has failed gets to name its secret parameters.
+/// The timeout for reading a failed agent's metadata, which is needed to hide secret parameters in
+/// the error message.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The devices that were started on this node in this incarnation of the executor.
@@ -33,7 +36,7 @@ pub(crate) struct FenceDevices {
 }
 
 impl FenceDevices {
-    /// Carries out an operation on a device.
+    /// Executes an operation on a fence device.
     pub(crate) async fn execute(
         &self,
         operation: &Operation,
@@ -119,7 +122,7 @@ async fn check(operation: &Operation, paths: &Paths, stop: impl Future<Output = 
         tries_left -= 1;
         let has_failed =
             outcome.status == ExecStatus::Done && outcome.rc == OcfCode::UnknownError.code();
-        // another try needs time to give a better result than a timeout
+        // Retry only if enough time is left, or a timeout would replace the real error.
         let next_ends = began.elapsed() + RETRY_PAUSE + Duration::from_millis(outcome.exec_time_ms);
         if !has_failed || tries_left <= 0 || next_ends >= limit {
             break outcome;

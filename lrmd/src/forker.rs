@@ -1,12 +1,12 @@
-//! The forker: a small process that forks runners for the executor.
+//! A small helper process that forks runners for the executor.
 //!
-//! This program is large: to start it takes milliseconds of processor time, most of it for its relocations. A fork of
-//! a process that has them done takes a fraction of that. So the executor starts one with a socket as its standard
-//! input, and sends it a message for each runner: the directory of the operation, with one end of a pipe. The runner
-//! writes its process id there and keeps it open for as long as it lives.
+//! Starting this large binary takes milliseconds of CPU time, mostly for relocations, and forking
+//! is much cheaper. The executor starts the forker with a socket as stdin and sends one message per
+//! runner. The message contains the operation's directory and the write end of a pipe. The runner
+//! writes its PID to the pipe and keeps the pipe open until it exits.
 //!
-//! The forker ends with the executor, and when nobody needed a runner for a while, so that an idle node has its memory.
-//! Its runners go on without it.
+//! The forker exits with the executor, or after an idle period to free memory. Its runners keep
+//! running.
 
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
@@ -29,29 +29,31 @@ use tokio::sync::oneshot;
 
 use crate::runner;
 
-/// How long the forker waits for the next request, in milliseconds.
+/// The idle time after which the forker exits, in milliseconds.
 const IDLE_MS: u16 = 10_000;
 
-/// The longest path that the system takes.
+/// The maximum path length on Linux.
 const PATH_MAX: usize = 4096;
 
-/// The executor's end.
+/// The executor's handle to the forker process.
 #[derive(Debug)]
 pub(crate) struct Forker {
     program: Vec<OsString>,
-    /// The process with the socket that requests go to; none before the first one.
+    /// The kill handle and request socket of the forker process, or `None` if none has been
+    /// started.
     process: Option<(Kill, OwnedFd)>,
-    /// How many were started.
+    /// The number of forker processes started so far.
     started: u64,
 }
 
 impl Forker {
-    /// Returns one that starts the process when it is needed; `program` is how to call this program again.
+    /// Creates a handle that starts the forker on demand. `program` is the command line that
+    /// re-executes this binary.
     pub(crate) fn new(program: Vec<OsString>) -> Self {
         Self { program, process: None, started: 0 }
     }
 
-    /// Asks for a runner of the operation in this directory.
+    /// Requests a runner for the operation in `directory`.
     pub(crate) fn fork(&mut self, directory: &Path) -> io::Result<Line> {
         let (reader, writer) = io::pipe()?;
         let writer = OwnedFd::from(writer);
@@ -61,36 +63,36 @@ impl Forker {
         {
             return Ok(Line { pipe, forker: self.started });
         }
-        // none has been started, or it has ended
+        // The forker has not been started yet, or has exited.
         let (_, socket) = self.process.insert(start(&self.program)?);
         self.started += 1;
         ask(socket, directory, &writer)?;
         Ok(Line { pipe, forker: self.started })
     }
 
-    /// Ends the process that was to fork this runner and did not; the next request starts another one. The
-    /// runners that it has forked go on.
+    /// Kills the forker that failed to fork this runner. The next request starts a new forker.
+    /// Existing runners are not affected.
     pub(crate) fn give_up(&mut self, line: &Line) {
         if self.started == line.forker
             && let Some((kill, _)) = self.process.take()
         {
             tracing::error!("the process that forks runners hangs and is started anew");
-            // one that has ended meanwhile is as good
+            // The send fails only if the forker has already exited.
             let _told = kill.send(());
         }
     }
 }
 
-/// Tells of one runner: its process id, and when it has ended.
+/// A pipe from a runner, which delivers the runner's PID and closes when the runner exits.
 #[derive(Debug)]
 pub(crate) struct Line {
     pipe: pipe::Receiver,
-    /// The number of the process that was asked.
+    /// The sequence number of the forker that received the request.
     forker: u64,
 }
 
 impl Line {
-    /// Returns the runner's process id; none when it could not be forked.
+    /// Returns the runner's PID, or `None` if the fork failed.
     pub(crate) async fn pid(&mut self) -> Option<u32> {
         let mut pid = [0; 4];
         self.pipe.read_exact(&mut pid).await.ok()?;
@@ -99,12 +101,12 @@ impl Line {
 
     /// Waits until the runner has ended.
     pub(crate) async fn ended(&mut self) {
-        // Nothing else comes; a pipe that cannot be read tells no more.
+        // No more data is expected. A read error is treated as end of file.
         while matches!(self.pipe.read(&mut [0]).await, Ok(1..)) {}
     }
 }
 
-/// Has the process killed that forks runners.
+/// A sender that kills the forker process.
 type Kill = oneshot::Sender<()>;
 
 fn start(program: &[OsString]) -> io::Result<(Kill, OwnedFd)> {
@@ -125,7 +127,7 @@ fn start(program: &[OsString]) -> io::Result<(Kill, OwnedFd)> {
     tokio::spawn(async move {
         tokio::select! {
             _status = forker.wait() => {}
-            // It is waited for, too. An error means that the system has lost it.
+            // `kill` also reaps the process. An error means that the process no longer exists.
             Ok(()) = killed => drop(forker.kill().await),
         }
     });
@@ -141,7 +143,8 @@ fn ask(socket: &OwnedFd, directory: &Path, line: &OwnedFd) -> io::Result<()> {
     Ok(())
 }
 
-/// Forks runners until nobody needs them any more. It returns in each runner, too, when that has done its work.
+/// Forks runners until the forker is idle or the executor exits. Also returns in each forked
+/// runner, after its operation completes.
 pub(crate) fn serve() -> ExitCode {
     match take_requests().and_then(|socket| answer(&socket)) {
         Ok(None) => ExitCode::SUCCESS,
@@ -150,7 +153,7 @@ pub(crate) fn serve() -> ExitCode {
     }
 }
 
-/// A runner to be.
+/// A request to fork a runner.
 struct Request {
     directory: PathBuf,
     line: File,
@@ -159,45 +162,48 @@ struct Request {
 impl Request {
     fn run(mut self) -> ExitCode {
         exec::daemon::reset_signals();
-        // An executor that is gone needs no process id. Its successor finds it in the directory.
+        // The write fails if the executor has exited. The next executor reads the PID from the
+        // operation's directory.
         let _told = self.line.write_all(&std::process::id().to_ne_bytes());
         runner::keep(self.directory)
     }
 }
 
-/// Takes the socket from the standard input, where no agent must find it.
+/// Moves the request socket off stdin so that agents do not inherit it.
 fn take_requests() -> io::Result<OwnedFd> {
     let socket = io::stdin().as_fd().try_clone_to_owned()?;
     dup2_stdin(File::open("/dev/null")?)?;
     Ok(socket)
 }
 
-/// Returns a request in the runner that was forked for it, and nothing in the forker when it has no more to do.
+/// Forks a runner for each request. Returns `Some` in a forked runner, and `None` in the forker
+/// when it should exit.
 fn answer(socket: &OwnedFd) -> io::Result<Option<Request>> {
-    // so that nothing is left of a runner that has ended
+    // Ignore SIGCHLD so that exited runners do not become zombies.
     #[allow(unsafe_code, reason = "a handler could be unsound; to ignore a signal is not")]
-    // SAFETY: no handler is installed, so none can do what a handler must not.
+    // SAFETY: `SigIgn` installs no handler, so no code runs in signal context.
     let former = unsafe { signal(Signal::SIGCHLD, SigHandler::SigIgn) };
     former?;
     loop {
         let mut descriptors = [PollFd::new(socket.as_fd(), PollFlags::POLLIN)];
         if poll(&mut descriptors, PollTimeout::from(IDLE_MS)) == Ok(0) {
-            // What was sent until now is still read; who sends later is refused and starts another forker.
+            // Queued requests can still be read. Later sends fail, which makes the executor start a
+            // new forker.
             shutdown(socket.as_raw_fd(), Shutdown::Read)?;
         }
         let Some(request) = next(socket)? else { return Ok(None) };
         #[allow(unsafe_code, reason = "there is no safe way to fork")]
-        // SAFETY: this process has a single thread, so nothing is half done in the copy.
+        // SAFETY: This process is single-threaded, so the child cannot inherit inconsistent state.
         let forked = unsafe { fork() };
         if let Ok(ForkResult::Child) = forked {
             setpgid(Pid::from_raw(0), Pid::from_raw(0))?;
             return Ok(Some(request));
         }
-        // The executor notices a fork that failed, since the line is closed here.
+        // If the fork failed, dropping the request closes the pipe, which the executor detects.
     }
 }
 
-/// Waits for the next request; none when the executor is gone.
+/// Waits for the next request. Returns `None` if the socket is closed.
 fn next(socket: &OwnedFd) -> io::Result<Option<Request>> {
     let mut directory = [0; PATH_MAX];
     let mut space = nix::cmsg_space!(RawFd);
@@ -211,7 +217,8 @@ fn next(socket: &OwnedFd) -> io::Result<Option<Request>> {
     });
     let Some(line) = line else { return Ok(None) };
     #[allow(unsafe_code, reason = "a descriptor that was received is a number")]
-    // SAFETY: the system has just made it for this process, and nothing else knows it.
+    // SAFETY: The kernel has just created this descriptor for this process, and nothing else owns
+    // it.
     let line = unsafe { File::from_raw_fd(line) };
     let directory = directory.get(..length).unwrap_or_default();
     Ok(Some(Request { directory: OsStr::from_bytes(directory).into(), line }))

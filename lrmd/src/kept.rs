@@ -1,5 +1,5 @@
-//! What outlives the daemon, in /run/systole: operations under runners, and with what resources
-//! were started.
+//! Executor state in `/run/systole` that survives a restart: operations in progress, start
+//! parameters and the highest authority.
 
 use std::fs;
 use std::io;
@@ -14,17 +14,17 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use crate::core::Started;
 use crate::paths::Paths;
 
-/// What a runner is to do.
+/// The operation that a runner must execute.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Request {
     pub(crate) call_id: i64,
     pub(crate) operation: Operation,
     pub(crate) program: Program,
-    /// When it was handed over, in milliseconds of this boot's monotonic clock.
+    /// The time at which the request was created, in milliseconds of the monotonic clock.
     pub(crate) began_ms: u64,
 }
 
-/// A runner that has taken its request.
+/// The identity of a runner or agent process: its PID and start time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Runner {
     pub(crate) pid: u32,
@@ -32,7 +32,7 @@ pub(crate) struct Runner {
 }
 
 impl Runner {
-    /// Returns this process.
+    /// Returns the identity of the current process.
     pub(crate) fn own() -> Self {
         let pid = std::process::id();
         Self { pid, start_ticks: exec::keep::start_ticks(pid).unwrap_or(0) }
@@ -43,8 +43,10 @@ impl Runner {
     }
 }
 
-/// The directory of one operation: `request.json`, then `runner.json`, then `agent.json` (the
-/// agent's process id), at last `result.json`. Each appears whole or not at all.
+/// The directory of one operation.
+///
+/// These files are created atomically, in order: `request.json`, `runner.json`, `agent.json` (the
+/// agent's PID) and `result.json`.
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     directory: PathBuf,
@@ -63,8 +65,12 @@ impl Call {
         &self.directory
     }
 
-    /// Writes the request; the directory is for root alone, since parameters hold passwords. Refused where
-    /// there is one: its result is not that of this request.
+    /// Creates the directory and writes the request. Only root can read the directory, because
+    /// parameters may contain passwords.
+    ///
+    /// # Errors
+    /// Fails if the directory already exists, because it may hold the result of a different
+    /// request.
     pub(crate) fn create(&self, request: &Request) -> io::Result<()> {
         let mut directory = fs::DirBuilder::new();
         directory.mode(0o700);
@@ -81,7 +87,8 @@ impl Call {
         read_json(&self.directory.join("request.json"))
     }
 
-    /// Makes this process the runner, unless there has been one: a request is run once.
+    /// Claims the request for `runner`. Returns `false` if it is already claimed, so that a request
+    /// runs only once.
     pub(crate) fn claim(&self, runner: Runner) -> io::Result<bool> {
         let draft = self.directory.join(format!("runner.{}", runner.pid));
         write_json(&draft, &runner)?;
@@ -115,7 +122,7 @@ impl Call {
         read_json(&self.directory.join("result.json"))
     }
 
-    /// Moves an operation that this version cannot read out of the way of the one that gets its number.
+    /// Renames the directory of an unreadable operation so that its call ID can be reused.
     pub(crate) fn set_aside(&self) -> io::Result<()> {
         let mut name = self.directory.file_name().unwrap_or_default().to_owned();
         name.push(".unreadable");
@@ -124,7 +131,7 @@ impl Call {
         fs::rename(&self.directory, aside.directory)
     }
 
-    /// Removes all of it; one that is not there is fine.
+    /// Removes the directory. Succeeds if it does not exist.
     pub(crate) fn discard(&self) -> io::Result<()> {
         match fs::remove_dir_all(&self.directory) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
@@ -133,7 +140,7 @@ impl Call {
     }
 }
 
-/// Returns the operations a former incarnation left, by call id.
+/// Returns the operations left by a previous executor, sorted by call ID.
 pub(crate) fn left_behind(paths: &Paths) -> io::Result<Vec<(i64, Call)>> {
     let entries = match fs::read_dir(paths.operations()) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -150,7 +157,7 @@ pub(crate) fn left_behind(paths: &Paths) -> io::Result<Vec<(i64, Call)>> {
     Ok(calls)
 }
 
-/// Remembers or forgets with what a resource was started.
+/// Stores a resource's start parameters, or deletes them if `started` is `None`.
 pub(crate) fn remember(
     paths: &Paths,
     resource: &ResourceId,
@@ -170,7 +177,8 @@ pub(crate) fn remember(
     }
 }
 
-/// Returns what former incarnations remembered. A file that cannot be read is named in the log.
+/// Returns the start parameters stored by previous executors. Unreadable files are logged and
+/// skipped.
 pub(crate) fn remembered(paths: &Paths) -> Vec<(ResourceId, Started)> {
     let Ok(entries) = fs::read_dir(paths.started()) else { return Vec::new() };
     let mut all = Vec::new();
@@ -197,7 +205,8 @@ pub(crate) fn stored_authority(paths: &Paths) -> io::Result<Option<Authority>> {
     read_json(&paths.authority())
 }
 
-/// Ids come from the document, files from us: anything unusual in an id is spelled in hex.
+/// Returns a safe file name for a resource. IDs come from the CIB, so unusual characters are
+/// percent-encoded.
 fn file_name(resource: &ResourceId) -> String {
     let mut name = String::new();
     for byte in resource.as_str().bytes() {
@@ -222,7 +231,7 @@ fn read_json<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
     }
 }
 
-/// Returns milliseconds of this boot's monotonic clock, the same for all processes.
+/// Returns the system-wide monotonic clock in milliseconds.
 pub(crate) fn monotonic_ms() -> u64 {
     let now = nix::time::clock_gettime(nix::time::ClockId::CLOCK_MONOTONIC)
         .map(std::time::Duration::from)

@@ -1,5 +1,5 @@
-//! Carries out what the core decides: runs agents, under the runner or as our own children, and
-//! tells how they ended.
+//! Runs agents for the executor, either under a runner process or as direct children, and reports
+//! their results.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -23,20 +23,23 @@ use crate::metadata::Cache;
 use crate::paths::Paths;
 use crate::unit_monitor;
 
-/// How long a result waits for its agent's metadata. Without it the result has no restart
-/// digest, and a changed parameter leads to a restart where a reload would have done.
+/// The maximum time that a result waits for its agent's metadata.
+///
+/// Without metadata, the result has no restart digest, so a parameter change causes a restart
+/// instead of a reload.
 const METADATA_PATIENCE: Duration = Duration::from_secs(2);
 
-/// How long it may take to fork a runner, also on a busy host.
+/// The timeout for forking a runner, long enough for a busy host.
 const FORK_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// How often the runner of a former incarnation is looked at; it is not our child any more.
+/// The interval for polling a previous executor's runner, which this process cannot wait for
+/// directly.
 const WATCH_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Lines of an agent's output that go to the log for one execution.
+/// The maximum number of lines logged from each output stream of one execution.
 const LOG_LINES_MAX: usize = 50;
 
-/// Processes under way.
+/// Starts and tracks agent processes.
 #[derive(Debug)]
 pub(crate) struct Launcher {
     paths: Arc<Paths>,
@@ -44,7 +47,7 @@ pub(crate) struct Launcher {
     fence_devices: Arc<FenceDevices>,
     units: Arc<Units>,
     forker: Arc<Mutex<Forker>>,
-    /// None where every monitor has to start its agent.
+    /// The host's IP addresses for quick monitors, or `None` if every monitor must run its agent.
     addresses: Option<Arc<Mutex<Addresses>>>,
     events: mpsc::Sender<Event>,
     kills: BTreeMap<Token, Arc<Notify>>,
@@ -64,13 +67,14 @@ impl Launcher {
         Self { paths, cache, fence_devices, units, forker, addresses, events, kills }
     }
 
-    /// Starts an operation; its end comes as an event.
+    /// Starts an operation. The result arrives as an `Event::Exited`.
     pub(crate) fn spawn(&mut self, token: Token, call_id: i64, operation: Arc<Operation>) {
         let task = self.task(token, call_id, operation);
         tokio::spawn(async move { task.execute().await });
     }
 
-    /// Waits for an operation of a former incarnation; its end comes as an event.
+    /// Waits for an operation started by a previous executor. The result arrives as an
+    /// `Event::Exited`.
     pub(crate) fn watch(&mut self, token: Token, call_id: i64, operation: Arc<Operation>) {
         let task = self.task(token, call_id, operation);
         tokio::spawn(async move { task.take_up().await });
@@ -83,7 +87,7 @@ impl Launcher {
         }
     }
 
-    /// Forgets an execution that has ended.
+    /// Releases the state of a finished execution.
     pub(crate) fn ended(&mut self, token: Token) {
         self.kills.remove(&token);
     }
@@ -107,7 +111,7 @@ impl Launcher {
     }
 }
 
-/// Tells whether an action must be neither lost nor repeated when lrmd dies under it.
+/// Returns `true` if an action must be neither lost nor repeated when the executor crashes.
 fn needs_runner(action: &AgentAction) -> bool {
     use AgentAction::{Demote, MigrateFrom, MigrateTo, Promote, Reload, ReloadAgent, Start, Stop};
     matches!(
@@ -116,7 +120,7 @@ fn needs_runner(action: &AgentAction) -> bool {
     )
 }
 
-/// One execution.
+/// One execution of an operation.
 struct Task {
     paths: Arc<Paths>,
     cache: Arc<Cache>,
@@ -164,7 +168,7 @@ impl Task {
         let secrets = Secrets::below(&self.paths.secrets);
         let resource = operation.resource.as_str().to_owned();
         if let Err(error) = secrets.fill(&resource, operation.parameters.iter_mut()) {
-            // a resource has to be stopped with what there is
+            // A stop must be attempted even if a secret is missing.
             if operation.action != AgentAction::Stop {
                 return self.tell(agent::no_secrets(error.to_string())).await;
             }
@@ -182,7 +186,8 @@ impl Task {
         self.finish(&located, &finished, traits).await;
     }
 
-    /// Tells whether a monitor need not start its agent: an address is seen without one.
+    /// Returns `true` if this is a recurring `IPaddr2` monitor and the address is present, so the
+    /// agent need not run.
     fn is_seen_to_run(&self) -> bool {
         let Some(addresses) = &self.addresses else { return false };
         let agent = &self.operation.agent;
@@ -195,8 +200,8 @@ impl Task {
             && addresses.lock().is_ok_and(|mut seen| seen.has(&self.operation.parameters))
     }
 
-    /// Returns what an agent calls its reload. The scheduler always asks for `reload-agent`, which
-    /// agents for OCF 1.0 do not have.
+    /// Returns the reload action that the agent implements. The scheduler always requests
+    /// `reload-agent`, which OCF 1.0 agents lack.
     async fn reload_action(&self, located: &Located) -> Option<AgentAction> {
         if !matches!(self.operation.action, AgentAction::Reload | AgentAction::ReloadAgent) {
             return None;
@@ -213,7 +218,8 @@ impl Task {
     async fn take_up(self) {
         let call = Call::of(&self.paths, self.call_id);
         let located = agent::locate(&self.paths, &self.operation.agent);
-        // An agent that was removed meanwhile ran all the same: its codes are OCF's or LSB's.
+        // The agent may have been uninstalled after it ran. Its class still determines how to read
+        // the exit code.
         let located = located.unwrap_or_else(|_| match self.operation.agent.class.as_str() {
             "ocf" => Located::Ours,
             "systemd" => Located::Unit(self.operation.agent.kind.clone()),
@@ -221,7 +227,7 @@ impl Task {
         });
         let traits = self.ask_for_traits(&located);
         let finished = match call.runner() {
-            // Handed over and not begun: whoever claims it first runs it, once.
+            // No runner has claimed the request yet. The first runner to claim it runs it.
             Ok(None) => self.await_runner(&call).await,
             Ok(Some(_)) | Err(_) => self.watch_runner(&call).await,
         };
@@ -280,7 +286,7 @@ impl Task {
             began_ms: monotonic_ms(),
         };
         if let Err(error) = call.create(&request) {
-            // A stop must be possible also when /run is full.
+            // Run the agent directly, because a stop must work even if `/run` is full.
             tracing::warn!(
                 resource = %self.operation.resource,
                 directory = %call.directory().display(),
@@ -303,16 +309,18 @@ impl Task {
         finished
     }
 
-    /// Starts a runner and waits for it. Returns `false` when none has taken the request and none will, so
-    /// that it is safe to run it otherwise.
+    /// Starts a runner and waits for it. Returns `false` if no runner has claimed the request or
+    /// ever will, so the caller may safely run it.
     async fn run_runner(&self, call: &Call) -> bool {
-        // One that comes late finds it taken by this process. Where that cannot be written, it cannot take it either.
+        // Claim the request to lock out a late runner. If the claim cannot be written, a late
+        // runner cannot write one either.
         self.fork_runner(call).await || matches!(call.claim(Runner::own()), Ok(false))
     }
 
-    /// Has a runner forked and waits for it. Returns `false` when it has not taken the request until now.
+    /// Forks a runner and waits for it to exit. Returns `false` if the request is still unclaimed.
     async fn fork_runner(&self, call: &Call) -> bool {
-        /// The forker may be killed before it has forked, or hang. Then another one is started.
+        /// The number of attempts. A forker may be killed or hang before it forks, in which case a
+        /// new one is started.
         const ATTEMPTS: usize = 2;
         for _ in 0..ATTEMPTS {
             let forked = match self.forker.lock() {
@@ -347,24 +355,27 @@ impl Task {
                 }
             }
             if is_killed {
-                // Whoever runs the request now must know it, too.
+                // Keep the kill request pending for the code that runs or watches the operation
+                // next.
                 self.kill.notify_one();
             }
-            // What cannot be read may have run; it is never run again.
+            // If the claim is unreadable, the operation may have run, so it must not run again.
             return !matches!(call.runner(), Ok(None));
         }
         false
     }
 
-    /// A request without a runner: its former lrmd died around starting one. If that one is
-    /// just starting, it and ours race for the claim and one of them runs it.
+    /// Runs a request that a previous executor left unclaimed.
+    ///
+    /// If that executor's runner is still starting, both runners race for the claim and only one
+    /// runs the request.
     async fn await_runner(&self, call: &Call) -> Finished {
         if self.run_runner(call).await { self.watch_runner(call).await } else { lost(call) }
     }
 
     async fn watch_runner(&self, call: &Call) -> Finished {
         loop {
-            // In this order: a runner writes its result before it ends.
+            // Check liveness before the result, because a runner writes its result before it exits.
             let alive = matches!(call.runner(), Ok(Some(runner)) if runner.is_alive());
             match call.result() {
                 Ok(Some(finished)) => return finished,
@@ -385,7 +396,8 @@ impl Task {
     }
 }
 
-/// A runner that ended without a result was killed by somebody. Its agent must not go on alone.
+/// Returns the failure for a runner that died without writing a result, and kills its orphaned
+/// agent.
 fn lost(call: &Call) -> Finished {
     let agent = call.agent().ok().flatten().filter(|agent| agent.is_alive());
     if let Some(agent) = agent {
@@ -422,7 +434,7 @@ fn log_output(operation: &Operation, finished: &Finished, outcome: &Outcome) {
     }
 }
 
-/// Removes what is kept of an operation; what cannot be removed is named.
+/// Removes an operation's directory and logs any failure.
 pub(crate) fn discard(paths: &Paths, call_id: i64) {
     let call = Call::of(paths, call_id);
     if let Err(error) = call.discard() {

@@ -1,7 +1,9 @@
-//! The executor: runs agents, one operation at a time per resource, and remembers what came of it.
+//! The executor, which runs resource agents one operation at a time per resource and records the
+//! results.
 //!
-//! `core` decides, `shell` is the process around it (`systole lrmd`), `runner` keeps what must
-//! outlive that process (`systole op-runner`). The node daemon's end of the line is in `node`.
+//! `core` is the state machine. `shell` is the process around it (`systole lrmd`). `runner`
+//! supervises operations that must survive an executor crash (`systole op-runner`). The client side
+//! is in the `node` crate.
 
 mod agent;
 pub mod by_hand;
@@ -25,18 +27,18 @@ use std::process::ExitCode;
 pub use paths::{AUTHORITY_FILE, Paths};
 pub use shell::{Config, LrmdError, serve};
 
-/// `systole lrmd [--run DIRECTORY] [--processes N]`: runs the executor until told to end.
+/// Runs the executor (`systole lrmd`) until it receives a termination signal.
 pub fn main(options: &Options) -> ExitCode {
-    // monitoring looks for processes of the names that it knows
+    // Use a process name that existing monitoring tools look for.
     exec::daemon::begin(c"pacemakerd");
     let paths = model::Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
     let settings = exec::pacemaker::Settings::of_this_process(&paths);
     let setup = exec::log::Setup::shared("systole-lrmd", &NAMES, &settings, &paths);
     let _log = exec::log::start(&setup);
     let config = configure(options, &settings);
-    // Agents create files for others to read, whoever started us.
+    // Agents create files that other users must read, so do not inherit the parent's umask.
     nix::sys::stat::umask(nix::sys::stat::Mode::from_bits_truncate(0o022));
-    // One thread: the work is done by the agents.
+    // One thread is enough, because the agents do the work.
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
@@ -55,7 +57,7 @@ pub fn main(options: &Options) -> ExitCode {
     }
 }
 
-/// What Pacemaker calls the daemon that runs agents, in `PCMK_debug`.
+/// Pacemaker's names for the executor, as used in `PCMK_debug`.
 const NAMES: [&str; 2] = ["pacemaker-execd", "lrmd"];
 
 /// The options of `systole lrmd`.

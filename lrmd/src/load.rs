@@ -1,16 +1,16 @@
-//! How busy this node is.
+//! Reads the system load.
 
 use std::path::Path;
 
 use model::Monotonic;
 
-/// The kernel counts anew every five seconds.
+/// The interval between reads. The kernel updates the load average every five seconds.
 const READ_EVERY_MS: u64 = 5_000;
 
-/// Reads the load now and then.
+/// A rate-limited reader of the load average.
 #[derive(Debug)]
 pub(crate) struct Load {
-    /// Processors of this node.
+    /// The number of CPU cores on this node.
     pub(crate) cores: usize,
     due: Monotonic,
 }
@@ -21,7 +21,8 @@ impl Load {
         Self { cores, due: Monotonic::default() }
     }
 
-    /// Returns the load of the last minute in percent of the cores, if it is time to look again.
+    /// Returns the one-minute load average in percent of the cores, or `None` if the next read is
+    /// not due yet.
     pub(crate) fn read(&mut self, now: Monotonic) -> Option<u32> {
         if now < self.due {
             return None;
@@ -31,7 +32,8 @@ impl Load {
     }
 }
 
-/// Reads what `/proc/loadavg` says: `0.52 0.58 0.59 1/389 12345`.
+/// Converts `/proc/loadavg` contents, such as `0.52 0.58 0.59 1/389 12345`, to the one-minute load
+/// in percent of the cores.
 fn percent(text: &str, cores: usize) -> Option<u32> {
     let (whole, hundredths) = text.split_whitespace().next()?.split_once('.')?;
     let (whole, hundredths): (u32, u32) = (whole.parse().ok()?, hundredths.parse().ok()?);

@@ -1,4 +1,4 @@
-//! Agents' metadata: what of it matters to histories, and a cache that notices a new agent.
+//! Fetches and parses agent metadata, and caches it until the agent file changes.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -12,35 +12,28 @@ use crate::agent::{self, Located};
 use crate::core::{AgentTraits, ParameterTraits, Reload};
 use crate::paths::Paths;
 
-/// Agents say 5 s for `meta-data`; a loaded machine gets more.
+/// The timeout of the `meta-data` action. Agents advertise 5 s, but a loaded machine may need more.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Why an agent's metadata is not to be had.
+/// An error while fetching or parsing agent metadata.
 #[derive(Debug, thiserror::Error)]
 pub enum MetadataError {
-    /// There is no such agent.
+    /// The agent is not installed.
     #[error("{0}")]
     NotInstalled(String),
-    /// It ran and gave none.
+    /// The `meta-data` action failed.
     #[error("{agent} gives no metadata: {reason}")]
-    Failed {
-        /// The agent.
-        agent: AgentSpec,
-        /// What it did instead.
-        reason: String,
-    },
-    /// What it gave is not XML.
+    Failed { agent: AgentSpec, reason: String },
+    /// The agent's output is not valid XML.
     #[error("the metadata of {agent} is not XML")]
     NotXml {
-        /// The agent.
         agent: AgentSpec,
-        /// Where it breaks.
         #[source]
         source: cib::ParseError,
     },
 }
 
-/// Returns an agent's metadata as it prints it.
+/// Returns an agent's metadata as unparsed XML.
 pub async fn fetch(paths: &Paths, agent: &AgentSpec) -> Result<String, MetadataError> {
     let located = agent::locate(paths, agent).map_err(MetadataError::NotInstalled)?;
     match &located {
@@ -85,7 +78,7 @@ fn query(agent: &AgentSpec) -> Operation {
     }
 }
 
-/// Init scripts and units have no metadata; what tools want to see of them is the same for all.
+/// Returns generic metadata for an init script or systemd unit, which has none of its own.
 fn service_metadata(kind: &str) -> String {
     let mut actions = String::new();
     for (name, rest) in [
@@ -109,7 +102,7 @@ fn service_metadata(kind: &str) -> String {
     )
 }
 
-/// Reads an agent's traits out of its metadata.
+/// Parses an agent's traits from its metadata.
 pub fn traits(agent: &AgentSpec, metadata: &str) -> Result<AgentTraits, MetadataError> {
     let root = cib::parse(metadata.trim_start())
         .map_err(|source| MetadataError::NotXml { agent: agent.clone(), source })?;
@@ -139,22 +132,23 @@ fn is_true(value: Option<&str>) -> bool {
     value.is_some_and(model::is_true)
 }
 
-/// What is known of one agent, for as long as its file stays the same.
+/// An agent's cached traits, valid until the agent file changes.
 #[derive(Clone, Debug)]
 struct Known {
     file: Option<(PathBuf, SystemTime)>,
     traits: Arc<AgentTraits>,
 }
 
-/// Traits of the agents seen so far.
+/// A cache of agent traits.
 #[derive(Debug, Default)]
 pub(crate) struct Cache {
     known: Mutex<BTreeMap<AgentSpec, Known>>,
 }
 
 impl Cache {
-    /// Returns an agent's traits, asking it when its file is new. An agent without usable
-    /// metadata has none, and says so in the log once.
+    /// Returns an agent's traits, fetching its metadata if the agent file has changed.
+    ///
+    /// If the metadata is unusable, logs one warning and caches the default traits.
     pub(crate) async fn traits(
         &self,
         paths: &Paths,

@@ -1,4 +1,4 @@
-//! Where the executor finds and keeps things; another root makes another node of a test.
+//! The file system paths that the executor uses. Tests override them to simulate several nodes.
 
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
@@ -6,34 +6,36 @@ use std::path::{Path, PathBuf};
 /// Directories and programs of one node's executor.
 #[derive(Clone, Debug)]
 pub struct Paths {
-    /// Sockets, the boot id, operations under way: `/run/systole`.
+    /// The directory for sockets, the boot ID and operations in progress, by default
+    /// `/run/systole`.
     pub run: PathBuf,
-    /// The OCF tree: `/usr/lib/ocf`.
+    /// The OCF root directory, by default `/usr/lib/ocf`.
     pub ocf_root: PathBuf,
-    /// LSB scripts: `/etc/init.d`.
+    /// The directory of LSB init scripts, by default `/etc/init.d`.
     pub init_d: PathBuf,
-    /// systemd, where this host has it.
+    /// Access to this host's systemd, if it has one.
     pub systemd: agents::systemd::Host,
-    /// Values that are kept out of the document: `/var/lib/pacemaker/lrm/secrets`.
+    /// The directory of secret parameters stored outside the CIB, by default
+    /// `/var/lib/pacemaker/lrm/secrets`.
     pub secrets: PathBuf,
-    /// How to call this program again, for its runner and its own agents: program, then first
-    /// arguments.
+    /// The program and leading arguments that re-execute this binary, for runners and built-in
+    /// agents.
     pub program: Vec<OsString>,
-    /// Where agents find `crm_attribute` and the other tools: `/usr/sbin`, or where else in the
-    /// path this program has these names.
+    /// The directory in which agents find `crm_attribute` and the other tools.
     pub tools: PathBuf,
 }
 
 /// The name of the file with the highest authority, beside the executor's socket.
 pub const AUTHORITY_FILE: &str = "authority.json";
 
-/// Where tools are when nothing else is known.
+/// The default directory of the command-line tools.
 const TOOLS: &str = "/usr/sbin";
 
-/// Finds the first directory of a path in which `crm_attribute` is this very program.
+/// Returns the first directory in `path` whose `crm_attribute` links to `program`, or the default
+/// directory.
 ///
-/// A cluster manager that was built or unpacked somewhere else than `/usr` must not have its agents
-/// call the tools of another one, which would not find their cluster.
+/// If Systole is installed outside `/usr`, its agents must not call the tools of another cluster
+/// manager, which cannot reach this cluster.
 fn tools(path: &OsStr, program: &Path) -> PathBuf {
     let is_ours = |directory: &PathBuf| {
         let tool = std::fs::canonicalize(directory.join("crm_attribute"));
@@ -50,7 +52,7 @@ impl Default for Paths {
             init_d: "/etc/init.d".into(),
             systemd: agents::systemd::Host::default(),
             secrets: model::Paths::default().secrets_dir(),
-            // Also right after the file was replaced by an upgrade.
+            // This path stays valid after an upgrade replaces the binary.
             program: vec!["/proc/self/exe".into()],
             tools: exec::own_program().and_then(std::fs::canonicalize).map_or_else(
                 |_| TOOLS.into(),
@@ -61,17 +63,17 @@ impl Default for Paths {
 }
 
 impl Paths {
-    /// Returns the node daemon's way in.
+    /// Returns the socket that the node daemon connects to.
     pub fn socket(&self) -> PathBuf {
         self.run.join("lrmd.sock")
     }
 
-    /// Returns the file that only one lrmd holds locked.
+    /// Returns the lock file that ensures that only one executor runs.
     pub fn lock(&self) -> PathBuf {
         self.run.join("lrmd.lock")
     }
 
-    /// Returns the boot id's file.
+    /// Returns the file that holds the boot ID.
     pub fn boot_id(&self) -> PathBuf {
         self.run.join("boot-id")
     }
@@ -81,12 +83,12 @@ impl Paths {
         self.run.join(AUTHORITY_FILE)
     }
 
-    /// Returns the directory with a directory for each operation under a runner.
+    /// Returns the directory that has one subdirectory for each operation under a runner.
     pub fn operations(&self) -> PathBuf {
         self.run.join("ops")
     }
 
-    /// Returns the directory that remembers with what resources were started.
+    /// Returns the directory that stores the start parameters of resources.
     pub fn started(&self) -> PathBuf {
         self.run.join("started")
     }

@@ -1,7 +1,9 @@
-//! The tiny runner: keeps one agent within its time, also when lrmd is away.
+//! The runner, a small process that runs one agent and enforces its timeout even if the executor
+//! crashes.
 //!
-//! It takes the request that it finds in a directory, runs it once, and leaves the result there. It uses no tokio.
-//! `systole op-runner DIRECTORY` is one, `systole op-runner` forks them for the executor.
+//! It reads a request from a directory, runs it once and writes the result there. It does not use
+//! tokio. `systole op-runner DIRECTORY` starts one runner. Without a directory, the command forks
+//! runners for the executor.
 
 use std::io;
 use std::path::PathBuf;
@@ -13,7 +15,8 @@ use exec::Limits;
 use crate::forker;
 use crate::kept::{Call, Runner, monotonic_ms};
 
-/// Runs the request in the directory that is the only argument, or forks runners as the executor asks.
+/// Runs the request in `directory`. If `directory` is `None`, forks runners on request from the
+/// executor.
 pub fn main(directory: Option<PathBuf>) -> ExitCode {
     exec::daemon::reset_signals();
     match directory {
@@ -26,7 +29,8 @@ pub fn main(directory: Option<PathBuf>) -> ExitCode {
 pub(crate) fn keep(directory: PathBuf) -> ExitCode {
     match run(&Call::at(directory)) {
         Ok(()) => ExitCode::SUCCESS,
-        // Nobody reads what this process prints; lrmd sees the status and a missing result.
+        // The output of this process is discarded. The executor detects the failure by the missing
+        // result.
         Err(_) => ExitCode::FAILURE,
     }
 }
@@ -40,9 +44,9 @@ fn run(call: &Call) -> io::Result<()> {
     let left_ms = request.operation.timeout_ms.saturating_sub(waited_ms).max(1);
     let limits = Limits::within(Duration::from_millis(left_ms));
     let finished = exec::keep::keep(&request.program, &limits, |pid| {
-        // Known to a successor of lrmd only; a failure here costs nothing while this runner lives.
+        // The agent's PID is needed only if this runner dies, so a write error is ignored.
         let _known = call.agent_began(pid);
     });
-    // With /run full the exit status is what matters.
+    // If `/run` is full, drop the output and save at least the exit status.
     call.finish(&finished).or_else(|_| call.finish(&finished.without_output()))
 }

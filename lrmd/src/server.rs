@@ -1,4 +1,5 @@
-//! The node daemon's way in: a unix socket that speaks `wire::hands`. The newest node daemon wins.
+//! The Unix socket server for the node daemon, using the `wire::hands` protocol. A new connection
+//! replaces the previous one.
 
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,12 +17,14 @@ use wire::hands::{Command, RepetitionsReply, RepetitionsRequest, Report};
 use crate::shell::{Input, reports_max};
 use crate::wire::{from_repetition, from_report, to_command};
 
-/// A unix socket has no half-open links, but a node daemon may be stopped: one whose runtime answers
-/// nothing for this long counts as gone, and where the policy says so its resources are stopped.
+/// The interval between keepalive pings, which detect a frozen node daemon.
+///
+/// A daemon that does not respond within `KEEPALIVE_TIMEOUT` counts as disconnected. Depending on
+/// the policy, resources are then stopped.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Serves the socket until the loop is gone.
+/// Serves the socket and forwards requests to the executor's main loop.
 pub(crate) async fn run(listener: UnixListener, inputs: mpsc::Sender<Input>) {
     let service = HandsServer::new(Door { inputs, daemons: AtomicU64::new(0) })
         .max_decoding_message_size(MESSAGE_MAX)
@@ -53,7 +56,8 @@ impl Hands for Door {
         let (reports, told) = mpsc::channel(reports_max());
         let inputs = self.inputs.clone();
         let gone = || Status::unavailable("the executor is going down");
-        // Before the node daemon gets its answer, so that what it says next finds it known.
+        // Register the connection before responding, so that the main loop knows the daemon when
+        // its first command arrives.
         inputs.send(Input::Came { daemon, reports }).await.map_err(|_| gone())?;
         let mut commands = request.into_inner();
         tokio::spawn(async move {

@@ -1,4 +1,5 @@
-//! The executor's process: one loop around the core, one node daemon at a time, agents as children.
+//! The executor process: an event loop that drives the state machine, serves one node daemon at a
+//! time and launches agents.
 
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io;
@@ -18,21 +19,25 @@ use crate::load::Load;
 use crate::paths::Paths;
 use crate::server;
 
-/// Events waiting for the loop. Each running process sends two, so this is never full for long.
+/// The capacity of the event channels. Each running process sends at most two events, so a channel
+/// is never full for long.
 const EVENTS_MAX: usize = 256;
 
-/// Reports waiting for the node daemon: more than all that can be unacknowledged at once. A node daemon that
-/// lets more pile up is cut off, and is told again when it comes back.
+/// The capacity of the report channel, larger than the maximum number of unacknowledged results.
+///
+/// If the channel fills up, the node daemon is disconnected. The results are resent when it
+/// reconnects.
 const REPORTS_MAX: usize = 20_000;
 
-/// What the executor's process needs to know.
+/// The configuration of the executor process.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Where everything is.
     pub paths: Paths,
-    /// Processes at once (`PCMK_node_action_limit`); none = as the cluster says.
+    /// The maximum number of concurrent processes (`PCMK_node_action_limit`), or `None` to use the
+    /// cluster's setting.
     pub processes_max: Option<usize>,
-    /// What can be seen without an agent need not start one.
+    /// `true` if a recurring monitor may skip its agent when the executor can check the resource
+    /// directly.
     pub quick_monitors: bool,
 }
 
@@ -42,21 +47,19 @@ impl Default for Config {
     }
 }
 
-/// Why the executor cannot work.
+/// An error that prevents the executor from running.
 #[derive(Debug, thiserror::Error)]
 pub enum LrmdError {
-    /// Another one is there.
+    /// Another executor is already running.
     #[error("another lrmd holds {path}; stop that one first")]
     Running {
-        /// The lock.
+        /// The lock file.
         path: PathBuf,
     },
-    /// A file or directory is not as it must be.
+    /// A file or directory cannot be used.
     #[error("cannot use {path}")]
     File {
-        /// Which one.
         path: PathBuf,
-        /// What is wrong.
         #[source]
         source: io::Error,
     },
@@ -67,21 +70,23 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> LrmdError {
     |source| LrmdError::File { path, source }
 }
 
-/// What the loop hears of node daemons, which are numbered as they come.
+/// A message from the socket server to the main loop. `daemon` is the sequence number of a node
+/// daemon's connection.
 #[derive(Debug)]
 pub(crate) enum Input {
-    /// One has come; the former one is history.
+    /// A node daemon has connected, replacing any previous one.
     Came { daemon: u64, reports: mpsc::Sender<ExecutorReport> },
-    /// One said something.
+    /// A node daemon has sent a command.
     Said { daemon: u64, command: Box<ExecutorCommand> },
-    /// One has gone.
+    /// A node daemon has disconnected.
     Went { daemon: u64 },
-    /// Somebody asks how the recurring operations of a resource go.
+    /// A client requests the timing statistics of a resource's recurring operations.
     Asked { resource: String, answer: oneshot::Sender<Vec<Repetition>> },
 }
 
-/// Runs the executor until the process is asked to end. Resources and operations under way go on
-/// without it, and the next one takes them up.
+/// Runs the executor until it receives SIGTERM or SIGINT.
+///
+/// Resources and operations in progress keep running, and the next executor takes them over.
 pub async fn serve(config: Config) -> Result<(), LrmdError> {
     let paths = Arc::new(config.paths);
     let _lock = prepare(&paths)?;
@@ -106,7 +111,7 @@ pub async fn serve(config: Config) -> Result<(), LrmdError> {
         load,
     };
     shell.resume()?;
-    // Only now: commands come after everything of a former incarnation is known.
+    // Listen only after recovery, so that commands see all state from the previous executor.
     let listener = listen(&paths.socket())?;
     let mut server = tokio::spawn(server::run(listener, inputs));
     tracing::info!(%boot, %executor, "the executor is ready");
@@ -127,11 +132,11 @@ pub async fn serve(config: Config) -> Result<(), LrmdError> {
     Ok(())
 }
 
-/// Makes the directories and makes sure that no other lrmd uses them.
+/// Creates the runtime directories and takes the lock that excludes other executors.
 fn prepare(paths: &Paths) -> Result<File, LrmdError> {
     DirBuilder::new().recursive(true).mode(0o755).create(&paths.run).map_err(at(&paths.run))?;
     let path = paths.lock();
-    // For us alone, so that nobody else can hold it.
+    // Use mode 0600 so that other users cannot take the lock.
     let mut options = File::options();
     options.write(true).create(true).truncate(false).mode(0o600);
     let lock = options.open(&path).map_err(at(&path))?;
@@ -162,7 +167,8 @@ fn listen(path: &Path) -> Result<UnixListener, LrmdError> {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(at(path)(error)),
         _ => {}
     }
-    // Made elsewhere and moved here, so that nobody connects before only root may.
+    // Bind to a temporary path and rename it, so that no client can connect before the permissions
+    // are restricted.
     let draft = path.with_extension("sock.new");
     match fs::remove_file(&draft) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(at(&draft)(error)),
@@ -210,7 +216,7 @@ struct Shell {
 }
 
 impl Shell {
-    /// Takes up what a former incarnation left.
+    /// Recovers the start parameters and operations left by a previous executor.
     fn resume(&mut self) -> Result<(), LrmdError> {
         for (resource, started) in kept::remembered(&self.paths) {
             self.event(Event::Remembered { resource, started });
@@ -223,7 +229,7 @@ impl Shell {
                     let operation = Arc::new(request.operation);
                     self.event(Event::TakenUp { call_id, operation, ran_ms });
                 }
-                // Never handed over whole, so never begun.
+                // The request was never written, so the operation never started.
                 Ok(None) => launcher::discard(&self.paths, call_id),
                 Err(error) => {
                     let file = call.directory().join("request.json");
@@ -242,7 +248,8 @@ impl Shell {
             Input::Came { daemon, reports } => {
                 tracing::info!(daemon, "a node daemon has come");
                 self.daemon = Some((daemon, reports));
-                // read only now, because a node daemon with an empty log removes the file before it connects
+                // Read the file only now, because a node daemon with an empty replicated log
+                // removes it before connecting.
                 match kept::stored_authority(&self.paths) {
                     Ok(Some(authority)) => self.event(Event::StoredAuthority(authority)),
                     Ok(None) => {}
@@ -255,7 +262,7 @@ impl Shell {
             }
             Input::Said { .. } => {}
             Input::Went { daemon } if self.is_current(daemon) => {
-                // how it ended is said by pcsd, which started it
+                // The exit reason is logged by pcsd, which started the node daemon.
                 tracing::info!(daemon, "the node daemon is gone; going on without it");
                 self.daemon = None;
                 self.event(Event::Disconnected);
@@ -263,7 +270,7 @@ impl Shell {
             Input::Went { .. } => {}
             Input::Asked { resource, answer } => {
                 let (now, wall) = (Monotonic(monotonic_ms()), wall_time());
-                // who asked may be gone
+                // The client may have disconnected.
                 let _told = answer.send(self.executor.repetitions(now, wall, &resource));
             }
         }
@@ -321,7 +328,8 @@ impl Shell {
         }
     }
 
-    /// Passes a report on; `false` when the node daemon does not take any more.
+    /// Sends a report to the node daemon, if one is connected. Returns `false` if its channel is
+    /// full.
     fn report(&self, report: ExecutorReport) -> bool {
         match &self.daemon {
             Some((_, reports)) => {
@@ -342,7 +350,7 @@ fn log(level: Level, resource: Option<&model::ResourceId>, text: &str) {
     }
 }
 
-/// Returns how many reports may wait for a node daemon.
+/// Returns the capacity of the report channel.
 pub(crate) fn reports_max() -> usize {
     REPORTS_MAX
 }

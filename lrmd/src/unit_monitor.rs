@@ -1,4 +1,4 @@
-//! Monitors of systemd's units. They need no process: systemd is asked over a connection that stays.
+//! Monitors systemd units over a persistent D-Bus connection, without starting a process.
 
 use std::future::Future;
 use std::time::{Duration, Instant};
@@ -8,7 +8,7 @@ use model::{ExecStatus, OcfCode, Operation};
 
 use crate::core::{Outcome, timed_out};
 
-/// Asks whether a unit runs.
+/// Queries systemd for the state of a unit.
 pub(crate) async fn ask(
     units: &Units,
     unit: &str,

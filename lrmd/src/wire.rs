@@ -1,4 +1,4 @@
-//! Commands and reports as they stand on the wire.
+//! Converts executor commands and reports to and from their protobuf messages.
 
 use std::collections::BTreeMap;
 
@@ -10,12 +10,13 @@ use wire::hands as proto;
 
 use crate::core::Repetition;
 
-/// A message that lacks what its kind needs: its sender is of another release, or broken.
+/// An error for a message that lacks a required field. The sender runs a different version or has a
+/// bug.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a message without `{0}`")]
 pub struct Incomplete(pub &'static str);
 
-/// Writes a command.
+/// Converts a command to its protobuf message.
 pub fn from_command(command: ExecutorCommand) -> proto::Command {
     use proto::command::Kind;
     let kind = match command {
@@ -65,7 +66,7 @@ pub fn from_command(command: ExecutorCommand) -> proto::Command {
     proto::Command { kind: Some(kind) }
 }
 
-/// Writes how a recurring operation goes.
+/// Converts the statistics of a recurring operation to their protobuf message.
 pub(crate) fn from_repetition(one: Repetition) -> proto::repetitions_reply::Repetition {
     proto::repetitions_reply::Repetition {
         resource: one.resource.to_string(),
@@ -79,7 +80,7 @@ pub(crate) fn from_repetition(one: Repetition) -> proto::repetitions_reply::Repe
     }
 }
 
-/// Reads a command.
+/// Converts a protobuf message to a command.
 pub fn to_command(command: proto::Command) -> Result<ExecutorCommand, Incomplete> {
     use proto::command::Kind;
     Ok(match command.kind.ok_or(Incomplete("command.kind"))? {
@@ -115,7 +116,7 @@ pub fn to_command(command: proto::Command) -> Result<ExecutorCommand, Incomplete
     })
 }
 
-/// Writes a report.
+/// Converts a report to its protobuf message.
 pub fn from_report(report: ExecutorReport) -> proto::Report {
     use proto::report::Kind;
     let kind = match report {
@@ -141,7 +142,7 @@ pub fn from_report(report: ExecutorReport) -> proto::Report {
     proto::Report { kind: Some(kind) }
 }
 
-/// Reads a report.
+/// Converts a protobuf message to a report.
 pub fn to_report(report: proto::Report) -> Result<ExecutorReport, Incomplete> {
     use proto::report::Kind;
     Ok(match report.kind.ok_or(Incomplete("report.kind"))? {

@@ -1,7 +1,7 @@
-//! Who is here, are we quorate, who leads: links, detector, views, votes, and the replicated log.
+//! Cluster membership, quorum and the replicated log.
 //!
-//! [`core`] holds the group's decisions (no clock, no sockets, no files); [`heartbeat`] is the thread
-//! that sends and hears for it. [`raft`] is the log.
+//! [`core`] is the membership state machine, which performs no I/O. [`heartbeat`] is the thread
+//! that sends and receives packets for it. [`raft`] is the replicated log.
 
 pub mod core;
 pub mod heartbeat;

@@ -1,9 +1,9 @@
-//! Packets sealed with the cluster's key: nobody without it can read, forge, change or repeat one.
+//! Encrypts and authenticates packets with the cluster key, and rejects replays.
 //!
-//! A packet is a header in the clear and an AEAD box over the payload; the header is part of what
-//! the box vouches for. The key of a box belongs to one incarnation of one sender, derived with
-//! HKDF-SHA-256 from authkey, and its nonce is a counter, so no nonce is ever used twice, not even
-//! by a host that was rebooted. Pure: it knows no clock, socket or file.
+//! A packet is a plaintext header followed by an AEAD-encrypted payload. The header is
+//! authenticated too. Each incarnation of each sender has its own key, derived from the authkey
+//! with HKDF-SHA-256. The nonce is a counter, so it is never reused with the same key, even after a
+//! reboot. This module performs no I/O.
 
 use model::group::LinkId;
 use std::collections::BTreeMap;
@@ -15,34 +15,34 @@ use ring::hkdf;
 
 use crate::core::Unreadable;
 
-/// First bytes of each packet: what it is and the form of the header.
+/// The first bytes of each packet, which identify the protocol and the header version.
 const MAGIC: [u8; 4] = *b"SyH1";
 
-/// Magic, cipher, link, cluster, key, sender, incarnation, counter.
+/// The size of the header: magic, cipher, link, cluster, key ID, sender, incarnation and counter.
 const HEADER_BYTES: usize = 4 + 1 + 1 + 8 + 4 + 4 + 8 + 8;
 
-/// What sealing adds to a payload.
+/// The number of bytes that sealing adds to a payload.
 pub const SEAL_BYTES: usize = HEADER_BYTES + 16;
 
-/// Shortest key that is worth the name.
+/// The minimum key length in bytes.
 pub const KEY_BYTES_MIN: usize = 16;
 
-/// Lives of one sender that are remembered: the one that runs, the one before, and one to spare.
+/// The number of incarnations remembered per sender: the current one, the previous one and a spare.
 const LIVES_MAX: usize = 3;
 
-/// How a packet is sealed.
+/// The AEAD cipher used to seal packets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Cipher {
     /// AES-256-GCM.
     #[default]
     Aes256Gcm,
-    /// ChaCha20-Poly1305, quicker where the processor lacks AES.
+    /// ChaCha20-Poly1305, which is faster on processors without AES instructions.
     ChaCha20Poly1305,
 }
 
 impl Cipher {
-    /// Returns what suits corosync.conf's `crypto_cipher`. There is no unsealed traffic: `none`
-    /// and the shorter AES keys mean the default, too.
+    /// Returns the cipher for corosync.conf's `crypto_cipher`. Packets are always encrypted, so
+    /// `none` and the shorter AES variants select the default.
     pub fn from_conf(crypto_cipher: Option<&str>) -> Self {
         match crypto_cipher {
             Some("chacha20") => Self::ChaCha20Poly1305,
@@ -73,14 +73,14 @@ impl Cipher {
     }
 }
 
-/// A key too short to keep anything.
+/// An error for a key that is shorter than `KEY_BYTES_MIN`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the key has {0} bytes, at least {KEY_BYTES_MIN} are needed; make one with corosync-keygen"
 )]
 pub struct KeyTooShort(pub usize);
 
-/// The bytes of an authkey.
+/// The key material derived from a cluster's authkey.
 #[derive(Clone)]
 pub struct AuthKey {
     prk: hkdf::Prk,
@@ -94,7 +94,7 @@ impl fmt::Debug for AuthKey {
 }
 
 impl AuthKey {
-    /// Takes an authkey of any sufficient length for the cluster of this name.
+    /// Derives the key material from an authkey and the cluster name.
     pub fn new(bytes: &[u8], cluster_name: &str) -> Result<Self, KeyTooShort> {
         if bytes.len() < KEY_BYTES_MIN {
             return Err(KeyTooShort(bytes.len()));
@@ -131,7 +131,7 @@ fn derive(prk: &hkdf::Prk, info: &[&[u8]], out: &mut [u8]) {
     assert!(filled.is_ok(), "HKDF-SHA-256 gives up to 8,160 bytes");
 }
 
-/// Returns the number by which packets of other clusters on the same wire are told apart (FNV-1a).
+/// Returns an FNV-1a hash of the cluster name, which distinguishes clusters on the same network.
 fn cluster_hash(name: &str) -> [u8; 8] {
     let hash = name.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3)
@@ -139,7 +139,7 @@ fn cluster_hash(name: &str) -> [u8; 8] {
     hash.to_be_bytes()
 }
 
-/// The keys of a cluster: the one to send with, and while re-keying the one before.
+/// A cluster's current key and, during key rotation, its previous key.
 #[derive(Clone, Debug)]
 pub struct Keyring {
     cluster: [u8; 8],
@@ -149,19 +149,18 @@ pub struct Keyring {
 }
 
 impl Keyring {
-    /// Makes the keyring of a cluster.
     pub fn new(cluster_name: &str, cipher: Cipher, current: AuthKey) -> Self {
         Self { cluster: cluster_hash(cluster_name), cipher, current, previous: None }
     }
 
-    /// Sends with a new key from now on and still opens what the one before sealed.
+    /// Makes `new` the current key. Packets sealed with the previous key are still accepted.
     pub fn rotate(&mut self, new: AuthKey) {
         if new.id != self.current.id {
             self.previous = Some(std::mem::replace(&mut self.current, new));
         }
     }
 
-    /// Opens nothing of the key before any more.
+    /// Stops accepting packets sealed with the previous key.
     pub fn drop_previous(&mut self) {
         self.previous = None;
     }
@@ -171,7 +170,7 @@ impl Keyring {
     }
 }
 
-/// Seals what one incarnation of one node sends.
+/// Encrypts the packets that one incarnation of a node sends.
 #[derive(Debug)]
 pub struct Sealer {
     header: [u8; HEADER_BYTES],
@@ -182,7 +181,7 @@ pub struct Sealer {
 }
 
 impl Sealer {
-    /// Starts sealing for a node's incarnation. There must be one sealer only for each incarnation.
+    /// Creates a sealer. Create only one per incarnation, or nonces would be reused.
     pub fn new(keyring: &Keyring, sender: NodeId, life: Incarnation) -> Self {
         let mut header = [0; HEADER_BYTES];
         header[..4].copy_from_slice(&MAGIC);
@@ -195,8 +194,8 @@ impl Sealer {
         sealer
     }
 
-    /// Goes on with the current key of the keyring; the counter goes on too, so that a key that
-    /// comes back never sees a nonce again.
+    /// Switches to the keyring's current key. The counter is not reset, so nonces stay unique even
+    /// if an earlier key is restored.
     pub fn rekey(&mut self, keyring: &Keyring) {
         self.header[4] = keyring.cipher.id();
         self.header[14..18].copy_from_slice(&keyring.current.id);
@@ -231,36 +230,33 @@ fn nonce(counter: u64) -> Nonce {
     Nonce::assume_unique_for_key(bytes)
 }
 
-/// What was in a packet.
+/// A decrypted and authenticated packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Opened<'a> {
-    /// The node that sealed it.
     pub sender: NodeId,
-    /// The incarnation of it.
+    /// The sender's incarnation.
     pub life: Incarnation,
-    /// The link it was sealed for.
+    /// The link that the packet was sealed for.
     pub link: LinkId,
-    /// What was sealed.
     pub payload: &'a [u8],
 }
 
-/// Why a packet was not opened.
+/// The reason that a packet was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refused {
-    /// Not ours at all: noise. To be ignored.
+    /// The packet does not belong to this protocol and should be ignored.
     Foreign,
-    /// Seen before, or too old to tell. To be ignored.
+    /// The packet is a duplicate or is older than the replay window, and should be ignored.
     Repeated,
-    /// A heartbeat, but it cannot be opened.
+    /// The packet looks like a heartbeat but cannot be authenticated.
     Unreadable {
-        /// The node it claims to be from.
+        /// The unverified sender from the header.
         claims: NodeId,
-        /// What is wrong.
         why: Unreadable,
     },
 }
 
-/// Opens what the nodes of a cluster seal.
+/// Decrypts and authenticates packets from the nodes of a cluster, and rejects replays.
 #[derive(Debug)]
 pub struct Opener {
     keyring: Keyring,
@@ -277,12 +273,12 @@ struct Life {
 }
 
 impl Opener {
-    /// Makes an opener that has seen nothing.
+    /// Creates an opener with empty replay windows.
     pub fn new(keyring: Keyring) -> Self {
         Self { keyring, senders: BTreeMap::new() }
     }
 
-    /// Takes changed keys; what was sealed with one that is gone is refused from now on.
+    /// Replaces the keys. Packets sealed with a removed key are rejected from now on.
     pub fn set_keyring(&mut self, keyring: Keyring) {
         for lives in self.senders.values_mut() {
             lives.retain(|life| keyring.find(life.key_id).is_some());
@@ -290,7 +286,7 @@ impl Opener {
         self.keyring = keyring;
     }
 
-    /// Opens a packet in its place.
+    /// Decrypts and authenticates a packet in place.
     pub fn open<'a>(&mut self, packet: &'a mut [u8]) -> Result<Opened<'a>, Refused> {
         let Some((header, body)) = packet.split_first_chunk_mut::<HEADER_BYTES>() else {
             return Err(Refused::Foreign);
@@ -312,7 +308,7 @@ impl Opener {
         let counter = u64::from_be_bytes(part(&header, 30));
         let link = header[5];
 
-        // Only what was vouched for may leave a trace, so nothing is entered before.
+        // Do not change any state until the packet is authenticated.
         let lives = self.senders.get_mut(&sender);
         let mut none = Vec::new();
         let lives = lives.unwrap_or(&mut none);
@@ -354,7 +350,7 @@ fn part<const N: usize>(header: &[u8; HEADER_BYTES], at: usize) -> [u8; N] {
     out
 }
 
-/// The last 64 counters of a sender on a link.
+/// A replay window over the last 64 counters from one sender on one link.
 #[derive(Clone, Copy, Debug, Default)]
 struct Window {
     highest: u64,

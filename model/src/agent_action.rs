@@ -1,10 +1,11 @@
-//! What resource agents are asked to do.
+//! The actions of resource agents.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Declares the actions with the names that they have in configurations and for agents.
+/// Declares `AgentAction` with the name that each action has in the CIB and on an agent's command
+/// line.
 macro_rules! actions {
     ($($(#[$about:meta])* $action:ident = $name:literal,)*) => {
         /// An action of a resource agent.
@@ -12,12 +13,12 @@ macro_rules! actions {
         #[serde(from = "String", into = "String")]
         pub enum AgentAction {
             $($(#[$about])* $action,)*
-            /// One that only its agent knows; a configuration can have any action repeated.
+            /// An agent-specific action. Any action can be configured as a recurring operation.
             Other(String),
         }
 
         impl AgentAction {
-            /// Returns its name.
+            /// Returns the action's name as used in the CIB.
             pub fn name(&self) -> &str {
                 match self {
                     $(Self::$action => $name,)*
@@ -40,29 +41,29 @@ macro_rules! actions {
 actions! {
     /// Makes the resource active.
     Start = "start",
-    /// Makes it inactive.
+    /// Makes the resource inactive.
     Stop = "stop",
-    /// Tells whether it is active, and in which role.
+    /// Checks whether the resource is active, and in which role.
     Monitor = "monitor",
-    /// Makes an active instance the promoted one.
+    /// Promotes an active instance.
     Promote = "promote",
-    /// Takes that back.
+    /// Returns a promoted instance to the unpromoted role.
     Demote = "demote",
-    /// Tells an instance of a clone what happens to others.
+    /// Notifies a clone instance of actions on the clone's instances.
     Notify = "notify",
-    /// Sends the resource to another node while it runs.
+    /// Begins a live migration on the source node.
     MigrateTo = "migrate_to",
-    /// Receives it there.
+    /// Completes a live migration on the target node.
     MigrateFrom = "migrate_from",
-    /// Takes new parameters over; agents of OCF 1.0 call it so.
+    /// Applies new parameters without a restart (OCF 1.0).
     Reload = "reload",
-    /// The same for those of OCF 1.1.
+    /// Applies new parameters without a restart (OCF 1.1).
     ReloadAgent = "reload-agent",
-    /// Describes the agent.
+    /// Prints the agent's metadata.
     MetaData = "meta-data",
-    /// Checks parameters.
+    /// Validates the parameters.
     ValidateAll = "validate-all",
-    /// No agent runs: a person says that the resource has failed.
+    /// A failure reported by a user. No agent is run.
     ReportedFailure = "asyncmon",
 }
 
@@ -87,30 +88,29 @@ impl fmt::Display for AgentAction {
     }
 }
 
-/// What names an operation of a resource: its action, and how often that is repeated.
+/// The action and interval that identify an operation of a resource.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(from = "(AgentAction, u64)", into = "(AgentAction, u64)")]
 pub struct OperationName {
-    /// The action.
     pub action: AgentAction,
-    /// Milliseconds between repetitions; 0 = once.
+    /// The interval in milliseconds, or 0 for a one-time operation.
     pub interval_ms: u64,
 }
 
 impl OperationName {
-    /// Names an operation.
     pub fn new(action: impl Into<AgentAction>, interval_ms: u64) -> Self {
         Self { action: action.into(), interval_ms }
     }
 
-    /// Tells whether it may make a resource active, or active in a higher role. Repeated operations, also those that
-    /// only their agent knows, leave it in the role that it has.
+    /// Returns `true` if the operation may start or promote a resource. Recurring operations never
+    /// do, even with agent-specific actions.
     pub fn may_activate(&self) -> bool {
         use AgentAction::{Demote, Monitor, Notify, Stop};
         self.interval_ms == 0 && !matches!(self.action, Stop | Demote | Notify | Monitor)
     }
 
-    /// Tells whether it ends the repeated operations of its resource: they would see a state that is over.
+    /// Returns `true` if the operation cancels the resource's recurring operations, which would
+    /// otherwise check for an outdated state.
     pub fn ends_repeated(&self) -> bool {
         self.interval_ms == 0 && !matches!(self.action, AgentAction::Monitor | AgentAction::Notify)
     }
@@ -129,7 +129,7 @@ impl From<OperationName> for (AgentAction, u64) {
 }
 
 impl fmt::Display for OperationName {
-    /// Writes it as names of fail counts and of operations have it: `monitor_10000`.
+    /// Formats the name as in operation keys and fail counts, such as `monitor_10000`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}_{}", self.action, self.interval_ms)
     }

@@ -1,12 +1,13 @@
-//! Booleans as configurations, agents' metadata and command lines spell them.
+//! Parses booleans as written in the CIB, in agent metadata and on command lines.
 
 const TRUE: [&str; 5] = ["true", "1", "yes", "on", "y"];
 const FALSE: [&str; 5] = ["false", "0", "no", "off", "n"];
 
-/// All spellings, in the order in which messages list them.
+/// All accepted spellings, in the order in which error messages list them.
 pub const BOOLEANS: [&str; 10] = ["0", "1", "false", "n", "no", "off", "on", "true", "y", "yes"];
 
-/// Reads a boolean, in upper or lower case; other texts, also one with a space, are none.
+/// Parses a boolean, ignoring case. Returns `None` for any other text, including text with
+/// surrounding spaces.
 pub fn read_boolean(text: &str) -> Option<bool> {
     let is = |word: &&str| text.eq_ignore_ascii_case(word);
     if TRUE.iter().any(&is) {
@@ -18,7 +19,7 @@ pub fn read_boolean(text: &str) -> Option<bool> {
     }
 }
 
-/// Tells whether a text says true. One that is no boolean does not.
+/// Returns `true` if `text` is a spelling of true. Invalid text counts as false.
 pub fn is_true(text: &str) -> bool {
     read_boolean(text).unwrap_or(false)
 }

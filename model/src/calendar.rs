@@ -1,23 +1,22 @@
-//! Dates, durations and periods of ISO 8601, as rules, tools and the command line spell them.
+//! ISO 8601 dates, durations and periods, as used in rules and on command lines.
 
 use std::fmt;
 
 use jiff::civil::{Date, ISOWeekDate, Weekday};
 use jiff::{SignedDuration, Span};
 
-/// A moment, and the offset from UTC it was written with.
+/// A point in time with the UTC offset in which it was written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Moment {
-    /// Seconds since 1970 UTC.
+    /// The seconds since the Unix epoch.
     pub seconds: i64,
-    /// Seconds east of UTC: whose hours and days it has.
+    /// The UTC offset in seconds, positive east of UTC.
     pub offset: i64,
 }
 
-/// A moment cut into what calendars show, in its own offset from UTC.
+/// The calendar fields of a point in time, in its own UTC offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Civil {
-    /// The year.
     pub year: i64,
     /// The month, 1 to 12.
     pub month: i64,
@@ -31,22 +30,22 @@ pub struct Civil {
     pub second: i64,
     /// The day of the year, from 1.
     pub day_of_year: i64,
-    /// The day of the week; Monday is 1, Sunday 7.
+    /// The day of the week, from 1 for Monday to 7 for Sunday.
     pub weekday: i64,
-    /// The week of ISO 8601, from 1: the first one has the year's first Thursday.
+    /// The ISO 8601 week number. Week 1 contains the year's first Thursday.
     pub week: i64,
-    /// The year that week belongs to.
+    /// The year that `week` belongs to.
     pub week_year: i64,
 }
 
-/// How a moment is written.
+/// An output format for a point in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Style {
-    /// `2026-11-21 04:30:00Z`
+    /// A calendar date, such as `2026-11-21 04:30:00Z`.
     Calendar,
-    /// `2026-325 04:30:00Z`
+    /// An ordinal date, such as `2026-325 04:30:00Z`.
     Ordinal,
-    /// `2026-W47-6 04:30:00Z`
+    /// A week date, such as `2026-W47-6 04:30:00Z`.
     Week,
     /// Seconds since the year 1.
     Seconds,
@@ -54,33 +53,31 @@ pub enum Style {
     Epoch,
 }
 
-/// Years, months and days, which differ in length, and seconds.
+/// An ISO 8601 duration. Years and months are stored separately because their length varies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Duration {
-    /// Calendar years.
     pub years: i64,
-    /// Calendar months.
     pub months: i64,
-    /// Calendar days.
     pub days: i64,
-    /// Seconds.
+    /// The hours, minutes and seconds, combined into seconds.
     pub seconds: i64,
 }
 
 const DAY: i64 = 86_400;
-/// From year 1 to 1970.
+/// The number of seconds from the start of year 1 to the Unix epoch.
 const SECONDS_BEFORE_1970: i64 = 62_135_596_800;
 
 const EPOCH: Date = Date::constant(1970, 1, 1);
 
-/// The calendar, with its weekdays, repeats itself after 400 years, which have so many days.
+/// The number of days in 400 years, after which the Gregorian calendar and its weekdays repeat.
 const CYCLE_DAYS: i64 = 146_097;
 const CYCLE_YEARS: i64 = 400;
 
-/// A day of any year: jiff's years end at 9999, and a rule or a sum of durations may reach further.
+/// A date in any year. jiff supports years only up to 9999, but rules and sums of durations may go
+/// further.
 #[derive(Clone, Copy)]
 struct Day {
-    /// The same day in the 400 years from 1970.
+    /// The equivalent date within the 400-year cycle that starts in 1970.
     date: Date,
     cycles: i64,
 }
@@ -92,12 +89,13 @@ impl Day {
         Self { date, cycles: days.div_euclid(CYCLE_DAYS) }
     }
 
-    /// Returns the real year of a year of `self.date`.
+    /// Converts a year within the base cycle to the actual year.
     fn year(self, in_cycle: i16) -> i64 {
         i64::from(in_cycle) + self.cycles * CYCLE_YEARS
     }
 
-    /// Returns the days since 1970 of the same day so many months later; the 31st of a shorter month is its last day.
+    /// Adds `months` and returns the result as days since 1970. The day is clamped to the length of
+    /// the month.
     fn months_later(self, months: i64) -> i64 {
         let cycle = CYCLE_YEARS * 12;
         let date = self.date.saturating_add(Span::new().months(months.rem_euclid(cycle)));
@@ -119,8 +117,10 @@ fn field<T: std::str::FromStr>(text: &str, digits: std::ops::RangeInclusive<usiz
 }
 
 impl Moment {
-    /// Reads a date, a time of today, or both. A date alone is its midnight in UTC; a time without
-    /// an offset from UTC has the offset that holds now, as Pacemaker's tools read both.
+    /// Parses a date, a time of today, or both.
+    ///
+    /// As in Pacemaker's tools, a date alone means midnight UTC, and a time without an offset uses
+    /// the offset of `now`.
     pub fn parse(text: &str, now: Self) -> Option<Self> {
         let text = text.trim();
         if text.eq_ignore_ascii_case("epoch") {
@@ -144,12 +144,12 @@ impl Moment {
         Some(Self { seconds: days * DAY + parse_time(time.trim())? - offset, offset })
     }
 
-    /// Seconds since 1970 as a clock there shows it.
+    /// Returns the seconds since 1970 in local time.
     fn own_seconds(self) -> i64 {
         self.seconds.saturating_add(self.offset)
     }
 
-    /// Cuts the moment into what a calendar shows where it was written.
+    /// Returns the calendar fields in this moment's own UTC offset.
     pub fn civil(self) -> Civil {
         let own = self.own_seconds();
         let (days, of_day) = (own.div_euclid(DAY), own.rem_euclid(DAY));
@@ -169,7 +169,7 @@ impl Moment {
         }
     }
 
-    /// Returns the moment a duration later; the 31st of a shorter month is its last day.
+    /// Adds a duration. The day is clamped to the length of the month.
     pub fn after(self, duration: Duration) -> Self {
         self.shifted(duration, 1)
     }
@@ -183,7 +183,7 @@ impl Moment {
         Self { seconds, ..self }
     }
 
-    /// Writes the moment in UTC, or with the offset it came with.
+    /// Formats the moment in UTC, or in its own offset if `with_offset` is `true`.
     pub fn display(self, style: Style, with_offset: bool) -> String {
         match style {
             Style::Epoch => return self.seconds.to_string(),
@@ -211,7 +211,7 @@ impl Moment {
     }
 }
 
-/// Reads `2020-01-02`, `2020-01`, `20200102`, `2020-002`, `2020002` or `2020-W01-4`.
+/// Parses `2020-01-02`, `2020-01`, `20200102`, `2020-002`, `2020002` or `2020-W01-4`.
 fn parse_date(text: &str) -> Option<Date> {
     let (year, rest) = text.split_at_checked(4)?;
     let year = field(year, 4..=4)?;
@@ -232,7 +232,8 @@ fn parse_date(text: &str) -> Option<Date> {
     Date::new(year, field(month, 1..=2)?, field(day, 1..=2)?).ok()
 }
 
-/// Seconds of `03`, `03:04`, `03:04:05` or `030405`; fractions of a second are passed over.
+/// Parses `03`, `03:04`, `03:04:05` or `030405` into seconds since midnight. Fractions of a second
+/// are ignored.
 fn parse_time(text: &str) -> Option<i64> {
     let text = text.split(['.', ',']).next().unwrap_or(text);
     let parts: Vec<&str> = match text.len() {
@@ -250,7 +251,7 @@ fn parse_time(text: &str) -> Option<i64> {
     fits.then_some(hour * 3600 + minute * 60 + second)
 }
 
-/// Seconds east of UTC of nothing, `Z`, `+02`, `+0200` or `+02:00`.
+/// Parses `Z`, `+02`, `+0200`, `+02:00` or an empty string into seconds east of UTC.
 fn parse_offset(text: &str) -> Option<i64> {
     let sign = match text.as_bytes().first() {
         None => return Some(0),
@@ -268,7 +269,7 @@ fn parse_offset(text: &str) -> Option<i64> {
 }
 
 impl Duration {
-    /// Reads `P1Y2M3DT4H5M6S` or `P2W`.
+    /// Parses a duration such as `P1Y2M3DT4H5M6S` or `P2W`.
     pub fn parse(text: &str) -> Option<Self> {
         let mut rest = text.trim().strip_prefix('P')?;
         let mut duration = Self::default();
@@ -280,7 +281,7 @@ impl Duration {
                 continue;
             }
             let digits = rest.find(|c: char| !c.is_ascii_digit())?;
-            // a million years are no maintenance window
+            // Limit the number of digits so that the arithmetic cannot overflow.
             let count = number(&rest[..digits], 1..=12)?;
             let unit = rest[digits..].chars().next()?;
             match (unit, in_time) {
@@ -344,7 +345,8 @@ impl fmt::Display for Duration {
     }
 }
 
-/// Reads a period: `START/END`, `START/DURATION` or `DURATION/END`; a duration alone begins now.
+/// Parses a period of the form `START/END`, `START/DURATION` or `DURATION/END`. A duration alone
+/// starts at `now`.
 pub fn period(text: &str, now: Moment) -> Option<(Moment, Moment)> {
     let Some((first, second)) = text.split_once('/') else {
         return Some((now, now.after(Duration::parse(text)?)));

@@ -1,8 +1,9 @@
-//! An error with its causes, in one line.
+//! Helpers for an error and its chain of causes.
 
 use std::error::Error;
 
-/// Returns the text of an error followed by those of its causes. A cause that the text has already is not repeated.
+/// Returns an error's message followed by the messages of its causes. A cause that the text already
+/// contains is not repeated.
 pub fn with_causes(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();

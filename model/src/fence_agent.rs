@@ -1,15 +1,17 @@
-//! What a fence agent is given: its device's parameters and the action, a line each.
+//! Builds the standard input of a fence agent: the device's parameters and the action, one per
+//! line.
 
 use std::collections::BTreeMap;
 
-/// The agent of a device that fences nobody itself. Its host list names the nodes whose watchdogs count.
+/// The agent of the pseudo-device for watchdog fencing. The device's host list names the nodes that
+/// can fence themselves with a watchdog.
 pub const WATCHDOG: &str = "fence_watchdog";
 
 /// The plugin of cluster-glue that writes to sbd's disks.
 pub const SBD_PLUGIN: &str = "external/sbd";
 
-/// Returns the parameters of a device that its agent may see. Those of `pcmk_…` are for the fencer,
-/// and what is to be done is its decision.
+/// Returns the device parameters to pass to the agent. Omits the action, which the fencer chooses,
+/// and cluster parameters such as `pcmk_…`.
 pub fn own_parameters(device: &BTreeMap<String, String>) -> Vec<(String, String)> {
     let is_own = |name: &str| {
         !matches!(name, "action" | "option")
@@ -19,10 +21,11 @@ pub fn own_parameters(device: &BTreeMap<String, String>) -> Vec<(String, String)
     own.map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 
-/// Returns the text that an agent reads on its input.
+/// Formats parameters as the standard input of a fence agent.
 ///
 /// # Errors
-/// The name of the parameter that has a line break: no agent could tell its rest from the next one.
+/// Returns an error if a parameter contains a line break or NUL, which the line-based format cannot
+/// represent.
 pub fn input(parameters: &[(String, String)]) -> Result<String, String> {
     let is_broken = |text: &str| text.contains(['\n', '\r', '\0']);
     let broken = parameters.iter().find(|(name, value)| is_broken(name) || is_broken(value));

@@ -1,4 +1,4 @@
-//! The group of nodes as one of them sees it: one value, taken at one moment, for tools and the status.
+//! A snapshot of cluster membership as seen by one node, for tools and status output.
 
 use std::fmt;
 
@@ -18,129 +18,124 @@ impl fmt::Display for LinkId {
     }
 }
 
-/// The group as this node sees it.
+/// The cluster membership as seen by this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupStatus {
-    /// `cluster_name`.
+    /// The `cluster_name` from corosync.conf.
     pub cluster_name: String,
-    /// `transport`.
+    /// The `transport` from corosync.conf.
     pub transport: String,
-    /// This node; 0 only in an empty status.
+    /// The ID of this node. It is 0 only in an empty status.
     pub local: u32,
-    /// Number of the view that holds; none before the first.
+    /// The number of the current membership view, or `None` before the first view.
     pub view: Option<u64>,
-    /// Votes of the view.
+    /// The quorum state of the current membership view.
     pub quorum: Quorum,
-    /// Why it is or is not quorate, in a sentence.
+    /// A sentence that explains why the partition has or lacks quorum.
     pub explanation: String,
-    /// All nodes of corosync.conf by number, this one too.
+    /// All nodes in corosync.conf, including this node, ordered by ID.
     pub nodes: Vec<NodeStatus>,
-    /// Silence that makes a peer lost, in milliseconds.
+    /// The token timeout: a peer that is silent for this long is declared lost.
     pub token_ms: u64,
-    /// The longest time this node's own heartbeat thread stood still in the last day.
+    /// The longest stall of this node's heartbeat thread in the last day.
     pub longest_pause_ms: u64,
-    /// The heartbeat thread has real-time scheduling.
+    /// `true` if the heartbeat thread has real-time scheduling.
     pub real_time: bool,
-    /// What somebody should look at, as long as it lasts.
+    /// The currently active warnings for the administrator.
     pub warnings: Vec<String>,
 }
 
-/// One node.
+/// The membership status of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeStatus {
-    /// Its number.
     pub id: NodeId,
-    /// Its name.
     pub name: String,
-    /// Its votes: those it announces, else the file's.
+    /// The number of votes that the node announces, or else the number in corosync.conf.
     pub votes: u32,
-    /// It is in the view.
+    /// `true` if the node is in the current membership view.
     pub member: bool,
-    /// How it is heard.
     pub contact: ContactState,
-    /// Its packets arrive and cannot be read; a warning says why.
+    /// `true` if packets from the node arrive but cannot be decoded. A warning gives the reason.
     #[serde(default)]
     pub unreadable: bool,
-    /// Milliseconds since its last heartbeat.
+    /// The time since the node's last heartbeat.
     pub silent_ms: Option<u64>,
-    /// Its boot, where known.
+    /// The node's boot ID, if known.
     pub boot: Option<BootId>,
-    /// The incarnation of its node daemon, where known.
+    /// The incarnation of the node's daemon, if known.
     pub incarnation: Option<Incarnation>,
-    /// `config_version` of its corosync.conf, where known.
+    /// The `config_version` in the node's corosync.conf, if known.
     pub conf_version: Option<u64>,
-    /// How often it came into the view since this node started.
+    /// The number of times the node has joined the membership view since the local node started.
     pub joins: u32,
-    /// Its links by number.
+    /// The node's links, ordered by link number.
     pub links: Vec<LinkStatus>,
 }
 
-/// How a node is heard.
+/// The state of heartbeat traffic between the local node and another node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ContactState {
-    /// It is this node.
+    /// The node is the local node.
     Local,
-    /// Both hear each other.
+    /// Heartbeats arrive in both directions.
     Mutual,
-    /// It is heard but does not hear us.
+    /// The peer's heartbeats arrive, but the peer does not receive ours.
     OneWay,
-    /// It leaves in order.
+    /// The peer is leaving the cluster gracefully.
     Leaving,
-    /// Nothing is heard of it.
+    /// No heartbeats arrive from the peer.
     Silent,
 }
 
 /// One link of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkStatus {
-    /// Its number.
     pub link: LinkId,
-    /// The node's address on it; its name there as long as that has no address.
+    /// The node's address on this link, or its host name until the name is resolved.
     pub address: String,
-    /// Heartbeats of the node come in on it; for this node itself always true.
+    /// `true` if the node's heartbeats arrive on this link. Always `true` for the local node.
     pub up: bool,
 }
 
 impl GroupStatus {
-    /// Returns one node.
+    /// Returns the node with the given ID.
     pub fn node(&self, id: u32) -> Option<&NodeStatus> {
         self.nodes.iter().find(|node| node.id.0 == id)
     }
 
-    /// Returns the members of the view.
+    /// Returns the nodes in the current membership view.
     pub fn members(&self) -> impl Iterator<Item = &NodeStatus> {
         self.nodes.iter().filter(|node| node.member)
     }
 }
 
-/// Whether a view is a quorum, and the numbers that say why.
+/// The quorum state of a membership view, with the vote counts and options that determine it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quorum {
-    /// Whether it is.
     pub quorate: bool,
-    /// Votes expected.
+    /// The number of expected votes.
     pub expected: u32,
-    /// The most that was ever expected.
+    /// The highest number of expected votes so far.
     pub highest_expected: u32,
-    /// Votes of the members.
+    /// The sum of the members' votes.
     pub total: u32,
-    /// Votes needed.
+    /// The number of votes required for quorum.
     pub needed: u32,
-    /// `two_node` holds.
+    /// `true` if `two_node` is in effect.
     pub two_node: bool,
-    /// `wait_for_all` holds (whether or not it was satisfied).
+    /// `true` if `wait_for_all` is in effect, even if all nodes have already been seen.
     pub wait_for_all: bool,
-    /// `last_man_standing` holds.
+    /// `true` if `last_man_standing` is in effect.
     pub last_man_standing: bool,
-    /// `auto_tie_breaker` holds.
+    /// `true` if `auto_tie_breaker` is in effect.
     pub auto_tie_breaker: bool,
-    /// `allow_downscale` holds.
+    /// `true` if `allow_downscale` is in effect.
     pub allow_downscale: bool,
-    /// Enough votes, but these were not seen yet (`wait_for_all`).
+    /// The nodes that `wait_for_all` is still waiting for although there are enough votes.
     pub waiting_for: Vec<NodeId>,
-    /// Exactly half the votes, and the tie breaker's half.
+    /// `true` if the partition has exactly half the votes and wins the tie breaker.
     pub by_tie_breaker: bool,
-    /// The others have removed this node from the cluster.
+    /// `true` if the other nodes have removed this node from the cluster.
     #[serde(default)]
     pub removed: bool,
 }
@@ -159,7 +154,8 @@ impl Quorum {
         all.into_iter().filter(|(on, _)| *on).map(|(_, name)| name).collect::<Vec<_>>().join(" ")
     }
 
-    /// Returns in a sentence why the view is or is not a quorum; `name` tells a node's name.
+    /// Returns a sentence that explains why the partition has or lacks quorum. `name` maps a node
+    /// ID to its name.
     pub fn explain(&self, name: impl Fn(NodeId) -> String) -> String {
         let Self { total, needed, expected, .. } = self;
         if self.removed {

@@ -1,4 +1,4 @@
-//! Who: nodes, boots, executors, node daemons, and the authority under which a command is given.
+//! Identifiers of nodes, resources, boots and daemon runs, and the authority that orders commands.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// A node's number in corosync.conf (`nodeid`); 1 and up, never 0.
+/// A node's `nodeid` in corosync.conf. It is never 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct NodeId(pub u32);
 
@@ -23,12 +23,11 @@ macro_rules! name_type {
         pub struct $name(Arc<str>);
 
         impl $name {
-            /// Wraps a name as it stands in the document.
+            /// Wraps a name as it appears in the CIB.
             pub fn new(name: impl Into<Arc<str>>) -> Self {
                 Self(name.into())
             }
 
-            /// Returns the name as text.
             pub fn as_str(&self) -> &str {
                 &self.0
             }
@@ -67,11 +66,11 @@ macro_rules! name_type {
 }
 
 name_type! {
-    /// A node's name (`uname`), as corosync.conf and the document spell it.
+    /// A node's name (`uname`), as written in corosync.conf and the CIB.
     NodeName
 }
 name_type! {
-    /// A resource's id; an instance of a clone carries its number behind a colon (`web:1`).
+    /// A resource ID. A clone instance has its number after a colon (`web:1`).
     ResourceId
 }
 
@@ -82,7 +81,7 @@ macro_rules! random_id {
         #[serde(into = "String", try_from = "String")]
         pub struct $name(pub u128);
 
-        /// Its 32 hexadecimal digits: JSON has no numbers of this size.
+        /// Formats the ID as 32 hexadecimal digits, because JSON numbers cannot hold 128 bits.
         impl From<$name> for String {
             fn from(id: $name) -> Self {
                 id.to_string()
@@ -120,22 +119,25 @@ macro_rules! random_id {
 }
 
 random_id! {
-    /// A boot of a host: a random number in a file in /run. Changed = resources are gone.
+    /// A random ID for one boot of a host, stored in `/run`. A new ID means that the host's
+    /// resources have stopped.
     BootId
 }
 random_id! {
-    /// An incarnation of a node's lrmd. Changed = history is gone, resources are perhaps there: probe.
+    /// A random ID for one run of a node's lrmd. A new ID means that the operation history is lost
+    /// and resources must be probed.
     ExecutorId
 }
 
-/// An incarnation of a node's daemon. Grows with each start. Changed = its old messages are void, while
-/// resources and operations go on.
+/// A number that increases with each start of a node daemon. A restart invalidates the daemon's old
+/// messages but does not affect resources or operations.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Incarnation(pub u64);
 
-/// A lineage of the log: grows by one each time the voters were changed by force.
+/// The generation of the replicated log. It increases by one each time the set of voters is changed
+/// by force.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -147,18 +149,19 @@ pub struct Generation(pub u64);
 )]
 pub struct Term(pub u64);
 
-/// The right under which a command is given: compared as (generation, term, sequence).
+/// The fencing token of an executor command, ordered by (generation, term, sequence).
 ///
-/// An executor keeps the highest it has seen and refuses what is lower. Sequence 0 is a join's.
+/// An executor remembers the highest authority it has seen and rejects commands with a lower one.
+/// Join commands use sequence 0.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Authority {
-    /// Lineage of the log.
+    /// The generation of the replicated log.
     pub generation: Generation,
     /// The DC's raft term.
     pub term: Term,
-    /// Grows with each command of this DC in this term.
+    /// A counter of the DC's commands in this term.
     pub sequence: u64,
 }
 

@@ -1,11 +1,11 @@
-//! Intervals and timeouts as documents and command lines spell them.
+//! Parses intervals and timeouts in the syntax of the CIB and the command line.
 
 use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// A span of time in milliseconds; what `interval`, `timeout` and the like hold.
+/// A duration in milliseconds, such as the value of `interval` or `timeout`.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -21,23 +21,26 @@ impl fmt::Display for Interval {
     }
 }
 
-/// A text that is no span of time.
+/// The error for a string that is not a valid duration.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("`{0}` is not a span of time (like 30s, 500ms, 2min, 1h or PT30S)")]
 pub struct NotAnInterval(pub String);
 
-/// More than a century; longer spans are taken for this one, so that sums of times never overflow.
+/// The maximum duration, more than a century. Longer durations are clamped to it so that sums of
+/// times never overflow.
 const MS_MAX: u64 = (u32::MAX as u64) * 1000;
 
-/// The units that stand for what they say.
+/// The unit names that [`Interval::is_exact`] accepts.
 const UNITS: [&str; 21] = [
     "", "us", "usec", "ms", "msec", "msecs", "s", "sec", "secs", "second", "seconds", "m", "min",
     "mins", "minute", "minutes", "h", "hr", "hrs", "hour", "hours",
 ];
 
 impl Interval {
-    /// Tells whether a text says no more and no less than what is read from it. Of `5m30s` only the
-    /// minutes are read, and `10milliseconds` is 10 minutes, for Pacemaker as well.
+    /// Returns `true` if parsing `text` ignores or misreads no part of it.
+    ///
+    /// As in Pacemaker, the parser reads `5m30s` as 5 minutes and `10milliseconds` as 10 minutes,
+    /// so neither is exact.
     pub fn is_exact(text: &str) -> bool {
         let text = text.trim();
         if text.starts_with('P') {
@@ -52,9 +55,11 @@ impl Interval {
 impl FromStr for Interval {
     type Err = NotAnInterval;
 
-    /// Reads a number with an optional unit as Pacemaker does, or an ISO 8601 duration
-    /// (`P1DT2H3M4S`). Decimals are cut off. Of the unit only the beginning counts, in upper or
-    /// lower case: `ms`, `us`, `s`, `m`, `h`; without one the number is in seconds.
+    /// Parses a number with an optional unit as Pacemaker does, or an ISO 8601 duration
+    /// (`P1DT2H3M4S`).
+    ///
+    /// Decimals are truncated. The unit is matched case-insensitively by its prefix: `ms`, `us`,
+    /// `s`, `m` or `h`. The default unit is seconds.
     fn from_str(text: &str) -> Result<Self, NotAnInterval> {
         let refuse = || NotAnInterval(text.to_owned());
         let trimmed = text.trim();
@@ -99,8 +104,10 @@ fn split_digits(text: &str) -> (&str, &str) {
     text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()))
 }
 
-/// Milliseconds of an ISO 8601 duration; years count as 365 days and months as 30. Hours and
-/// seconds need no `T` before them: documents have `P10S`, which can mean nothing else.
+/// Converts an ISO 8601 duration to milliseconds. A year counts as 365 days and a month as 30.
+///
+/// The `T` is optional before hours and seconds, because existing CIBs contain unambiguous values
+/// such as `P10S`.
 fn iso_duration_ms(text: &str) -> Option<u64> {
     let mut rest = text.strip_prefix('P')?;
     let mut in_time = false;
@@ -136,7 +143,7 @@ fn iso_duration_ms(text: &str) -> Option<u64> {
 mod tests {
     use super::Interval;
 
-    /// What Pacemaker's scheduler reads in each.
+    /// The expected values are those that Pacemaker's scheduler parses.
     #[test]
     fn spans_are_read_as_pacemaker_reads_them() {
         for (texts, ms) in [

@@ -1,8 +1,10 @@
-//! The types that all crates share: identities, time, scores, OCF codes, views, operations.
+//! Types shared by all crates: identifiers, time, scores, OCF codes, membership views and
+//! operations.
 //!
-//! Beside them are the small helpers that must behave alike everywhere: booleans, "did you mean", causes of errors.
+//! The crate also has small helpers that must behave the same everywhere, such as boolean parsing,
+//! "did you mean" suggestions and error formatting.
 //!
-//! Values only: nothing here does I/O, reads a clock or decides anything.
+//! It performs no I/O, reads no clock and makes no cluster decisions.
 
 pub mod agent_action;
 pub mod boolean;
@@ -42,7 +44,7 @@ pub use score::{Score, leading_number};
 pub use time::{Monotonic, WallTime};
 pub use view::{Member, View};
 
-/// Returns `true` for the default of a type. Stored formats leave such values out.
+/// Returns `true` if `value` is its type's default. Serialized formats omit such values.
 pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }

@@ -12,11 +12,11 @@ pub struct MailAddress {
     pub name: Option<String>,
     /// The part before the `@`.
     pub user: String,
-    /// The part after the `@`. A local user has none.
+    /// The part after the `@`, or `None` for a local user.
     pub domain: Option<String>,
 }
 
-/// A text that is not a mail address.
+/// The error for a string that is not a valid mail address.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "'{}' is not a mail address; write it like root, admin@example.org or \"Admins <admin@example.org>\"",
@@ -28,7 +28,7 @@ impl MailAddress {
     /// Parses one address.
     ///
     /// # Errors
-    /// The text is not exactly one address.
+    /// Returns an error unless `text` is exactly one valid address.
     pub fn parse(text: &str) -> Result<Self, InvalidAddress> {
         let invalid = || InvalidAddress(text.to_owned());
         if text.contains(char::is_control) || split_list(text).len() > 1 {
@@ -54,10 +54,10 @@ impl MailAddress {
         Ok(Self { name, user: user.to_owned(), domain: domain.map(str::to_owned) })
     }
 
-    /// Parses one or more addresses that are separated by commas.
+    /// Parses a comma-separated list of addresses.
     ///
     /// # Errors
-    /// The list is empty, or an entry is not an address.
+    /// Returns an error if the list is empty or an entry is invalid.
     pub fn parse_list(text: &str) -> Result<Vec<Self>, InvalidAddress> {
         let entries = split_list(text).into_iter().map(|entry| entry.trim_matches(' '));
         let list: Vec<Self> =
@@ -81,7 +81,7 @@ fn unquote(text: &str) -> Option<&str> {
     text.strip_prefix('"')?.strip_suffix('"')
 }
 
-/// An `atom` of RFC 5322, with the letters of RFC 6532.
+/// Returns `true` if `text` is an RFC 5322 `atom`. Non-ASCII letters are allowed, as in RFC 6532.
 fn is_atom(text: &str) -> bool {
     let is_allowed =
         |letter: char| letter.is_alphanumeric() || "!#$%&'*+-/=?^_`{|}~".contains(letter);
@@ -96,7 +96,7 @@ fn is_user(text: &str) -> bool {
     is_valid && text.len() <= 64
 }
 
-/// Tells whether a text is a domain name, or an IP address in brackets.
+/// Returns `true` if `text` is a domain name or an IP address in brackets.
 pub fn is_domain(text: &str) -> bool {
     if let Some(literal) = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
         return literal.trim_start_matches("IPv6:").parse::<IpAddr>().is_ok();

@@ -1,12 +1,12 @@
-//! "Did you mean …?"
+//! Spelling suggestions for "did you mean" messages.
 
-/// Only so many letters of a word are compared: the work grows with the square of its length.
+/// The maximum number of characters compared per word, because the comparison takes quadratic time.
 const LETTERS_MAX: usize = 64;
 
-/// Returns the known word that somebody probably meant, if one is near enough.
+/// Returns the known word closest to `written`, if one is close enough.
 ///
-/// One letter in three may be added, dropped, changed or swapped with its neighbour, and three at most. Upper and lower
-/// case are equal, and so are `-` and `_`.
+/// One edit (insertion, deletion, substitution or transposition) is allowed per three characters,
+/// up to three edits. Case is ignored, and `-` equals `_`.
 pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let written = plain(written);
     let allowed = (written.chars().count() / 3).clamp(1, 3);

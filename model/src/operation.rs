@@ -1,4 +1,5 @@
-//! What a DC asks of a node's executor and what that answers. ARCHITECTURE.md has the rules.
+//! The commands that a DC sends to a node's executor, and the executor's reports. ARCHITECTURE.md
+//! describes the protocol.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,14 +11,14 @@ use crate::{
     WallTime,
 };
 
-/// Which agent runs a resource: `ocf:heartbeat:IPaddr2`, `lsb:web`, `systemd:httpd`.
+/// The name of a resource agent, such as `ocf:heartbeat:IPaddr2`, `lsb:web` or `systemd:httpd`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct AgentSpec {
     /// `ocf`, `lsb`, `systemd`, `service` or `stonith`.
     pub class: String,
-    /// Only `ocf` agents have one.
+    /// The provider, which only `ocf` agents have.
     pub provider: Option<String>,
-    /// The agent's own name.
+    /// The agent type, such as `IPaddr2`.
     pub kind: String,
 }
 
@@ -30,57 +31,55 @@ impl fmt::Display for AgentSpec {
     }
 }
 
-/// One action on one resource, ready to run: leaves its executor no choice.
+/// A fully specified action on one resource, ready for an executor to run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Operation {
     /// The resource, with an instance number for clones that have them.
     pub resource: ResourceId,
-    /// Its agent.
     pub agent: AgentSpec,
-    /// What the agent is asked to do.
     pub action: AgentAction,
-    /// Milliseconds between repetitions; 0 = once.
+    /// The repeat interval, or 0 for a one-shot operation.
     pub interval_ms: u64,
-    /// Milliseconds an execution may take before its process group is killed; at least 1.
+    /// The time after which the agent's process group is killed. It is at least 1.
     pub timeout_ms: u64,
-    /// Milliseconds to wait before the first execution.
+    /// The delay before the first execution.
     pub start_delay_ms: u64,
     /// All attributes of the graph's `<attributes>` element: parameters under their own names,
     /// meta attributes under `CRM_meta_…`, and `crm_feature_set`.
     pub parameters: BTreeMap<String, String>,
-    /// `ACTION:TRANSITION:TARGET_RC:UUID`: which action of which plan this is.
+    /// The key of this action in its transition: `ACTION:TRANSITION:TARGET_RC:UUID`.
     pub transition_key: String,
-    /// The name of the node it runs on.
+    /// The name of the node that runs the operation.
     pub node: String,
 }
 
 impl Operation {
-    /// Returns what names it among the operations of its resource.
+    /// Returns the action and interval, which identify the operation within its resource.
     pub fn name(&self) -> OperationName {
         OperationName { action: self.action.clone(), interval_ms: self.interval_ms }
     }
 
-    /// Returns the key Pacemaker names an operation by: `RESOURCE_ACTION_INTERVALMS`.
+    /// Returns Pacemaker's operation key: `RESOURCE_ACTION_INTERVALMS`.
     pub fn key(&self) -> String {
         format!("{}_{}", self.resource, self.name())
     }
 }
 
-/// A transition key taken apart: `ACTION:TRANSITION:TARGET_RC:UUID`.
+/// A parsed transition key: `ACTION:TRANSITION:TARGET_RC:UUID`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TransitionKey<'a> {
-    /// The action's number in its graph.
+    /// The action's number in the transition graph.
     pub action: u32,
-    /// The graph's number.
+    /// The number of the transition graph.
     pub transition: u64,
-    /// The exit status that was wanted.
+    /// The expected exit status.
     pub target_rc: i32,
-    /// Which controller made the graph.
+    /// The UUID of the controller that created the graph.
     pub uuid: &'a str,
 }
 
 impl<'a> TransitionKey<'a> {
-    /// Reads a key; nothing if it is not one.
+    /// Parses a transition key. Returns `None` if `text` is malformed.
     pub fn parse(text: &'a str) -> Option<Self> {
         let mut parts = text.splitn(4, ':');
         Some(Self {
@@ -92,52 +91,51 @@ impl<'a> TransitionKey<'a> {
     }
 }
 
-/// What came of an operation: one `lrm_rsc_op` of the status section.
+/// The result of an operation: one `lrm_rsc_op` in the status section.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpRecord {
-    /// The resource.
     pub resource: ResourceId,
-    /// Its agent.
     pub agent: AgentSpec,
-    /// The action.
     pub action: AgentAction,
-    /// Milliseconds between repetitions; 0 = once.
+    /// The repeat interval, or 0 for a one-shot operation.
     pub interval_ms: u64,
-    /// A number per executor that grows with each operation handed to it; -1 = none.
+    /// The executor's sequence number for the operation, or -1 if there is none.
     pub call_id: i64,
-    /// OCF code as a plain number, since agents return any.
+    /// The OCF code as a raw number, because an agent can return any value.
     pub rc: i32,
-    /// How the execution went; `Pending` while it runs.
+    /// The execution status, which is `Pending` while the operation runs.
     pub status: ExecStatus,
-    /// The agent's `ocf-exit-reason:` text, or our own for timeouts and the like.
+    /// The agent's `ocf-exit-reason:` text, or a generated reason for failures such as timeouts.
     pub exit_reason: String,
-    /// Which action of which plan asked for it.
+    /// The key of the transition action that requested the operation.
     pub transition_key: String,
-    /// When the result was last another one (start of the first run that gave it).
+    /// The start time of the first run that returned the current result.
     pub last_rc_change: WallTime,
-    /// Milliseconds the last execution took.
+    /// The duration of the last execution.
     pub exec_time_ms: u64,
-    /// Milliseconds it waited for its turn.
+    /// The time that the operation waited in the queue.
     pub queue_time_ms: u64,
     /// Digest of all parameters (Pacemaker's `op-digest`).
     pub op_digest: String,
-    /// `op-force-restart` and `op-restart-digest`, where the agent can reload.
+    /// The values of `op-force-restart` and `op-restart-digest`, if the agent supports reload.
     pub restart: Option<(String, String)>,
-    /// `op-secure-params` and `op-secure-digest`, where parameters are private.
+    /// The values of `op-secure-params` and `op-secure-digest`, if the agent has private
+    /// parameters.
     pub secure: Option<(String, String)>,
-    /// Which daemon wrote it (`crm-debug-origin`).
+    /// The daemon that wrote the record (`crm-debug-origin`).
     pub origin: String,
 }
 
 impl OpRecord {
-    /// Returns the exit status that was wanted; 0 if the key does not say.
+    /// Returns the expected exit status, or 0 if the transition key is malformed.
     pub fn target_rc(&self) -> i32 {
         TransitionKey::parse(&self.transition_key).map_or(0, |key| key.target_rc)
     }
 
-    /// Tells whether the result is not the one that was wanted. A probe that finds its resource
-    /// running is such a one, too; what is degraded only is as wanted, and an agent need not have an
-    /// action for notifications.
+    /// Returns `true` if the result differs from the expected result.
+    ///
+    /// This includes a probe that unexpectedly finds its resource running. A degraded result counts
+    /// as expected, and so does an unimplemented `notify` action.
     pub fn is_unexpected(&self) -> bool {
         let code = OcfCode::from_code(self.rc);
         if self.action == AgentAction::Notify && code == OcfCode::UnimplementFeature {
@@ -167,12 +165,12 @@ impl OpRecord {
         }
     }
 
-    /// Returns what names it among the operations of its resource.
+    /// Returns the action and interval, which identify the operation within its resource.
     pub fn name(&self) -> OperationName {
         OperationName { action: self.action.clone(), interval_ms: self.interval_ms }
     }
 
-    /// Returns the key Pacemaker names an operation by: `RESOURCE_ACTION_INTERVALMS`.
+    /// Returns Pacemaker's operation key: `RESOURCE_ACTION_INTERVALMS`.
     pub fn key(&self) -> String {
         format!("{}_{}", self.resource, self.name())
     }
@@ -183,62 +181,73 @@ impl OpRecord {
     }
 }
 
-/// What the configuration says about every executor.
+/// The cluster properties that apply to every executor.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExecutorPolicy {
-    /// How long it goes on without a node daemon before it stops what it runs: a token's time with
-    /// `stonith-enabled=false`, for ever (none) where fencing takes care of it.
+    /// The time after which an executor without a node daemon stops its resources. It is one token
+    /// timeout with `stonith-enabled=false`, and `None` (never) if fencing is enabled.
     pub stop_without_daemon_ms: Option<u64>,
-    /// `node-action-limit`: how many agents run at once; none = by the node's cores.
+    /// The maximum number of concurrent agents (`node-action-limit`). If `None`, the limit depends
+    /// on the number of cores.
     pub jobs_max: Option<usize>,
-    /// `load-threshold`: above this load, in percent of all cores, fewer run at once; none = the load
-    /// does not count.
+    /// The load, in percent of all cores, above which fewer agents run concurrently
+    /// (`load-threshold`). If `None`, the load is ignored.
     pub load_threshold: Option<u32>,
 }
 
-/// From a node daemon to its node's executor. Those that name an authority are checked against
-/// the highest authority seen and answered by `Refused` when lower.
+/// A command from a node daemon to its local executor.
+///
+/// If a command's authority is lower than the highest that the executor has seen, the executor
+/// responds with `Refused`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExecutorCommand {
-    /// Raise the high-water mark to `authority`, then tell everything (`ExecutorReport::History`).
+    /// Raises the highest seen authority to `authority` and requests the full history
+    /// (`ExecutorReport::History`).
     Join { authority: Authority },
-    /// Run this. An operation in flight with the same transition key is adopted, not repeated.
+    /// Runs an operation. If an operation with the same transition key is in flight, it is reused
+    /// instead of run again.
     Execute { authority: Authority, operation: Operation },
-    /// End a recurring operation, or take one that runs once out of the queue before it begins;
-    /// answered by a `Result` with status `Cancelled`. One that runs once and has begun goes on, and
-    /// only its own result is told.
+    /// Cancels a recurring operation or a queued one-shot operation. The response is a `Result`
+    /// with status `Cancelled`.
+    ///
+    /// A one-shot operation that has already started runs to completion, and only its real result
+    /// is reported.
     Cancel {
         authority: Authority,
         resource: ResourceId,
         operation: OperationName,
         transition_key: String,
     },
-    /// Drop a resource's history (all of it, or one operation's), as cleanup asks.
+    /// Deletes the history of a resource or of one of its operations, for a resource cleanup.
     Forget { authority: Authority, resource: ResourceId, operation: Option<OperationName> },
-    /// Results up to this report number are recorded and need not be told again.
+    /// Acknowledges all results up to this report number, so that the executor does not resend
+    /// them.
     Acknowledge { through: u64 },
-    /// What the node daemon knows of quorum: coordinators without leadership may stop, demote, notify
-    /// and monitor only while this is false.
+    /// Updates the quorum state. While `quorate` is `false`, a coordinator that is not the raft
+    /// leader may send stop, demote, notify and monitor operations.
     Quorate { quorate: bool },
-    /// What the configuration says about this executor.
+    /// Updates the executor's settings from the cluster properties.
     Policy(ExecutorPolicy),
-    /// The log that this node's commands came from is void: stop all that runs. A join is answered when
-    /// all has ended. Another log counts otherwise, so the highest authority is forgotten, unless it is
-    /// that of the other log already.
+    /// Stops all resources because the replicated log that this node followed has been superseded.
+    /// The executor responds to a join only after everything has stopped.
     ///
-    /// With `only`, just these resources stop. An executor of an older version stops all of them.
+    /// Authorities of different logs are not comparable, so the executor resets its highest
+    /// authority unless `keeps_authority` indicates that it already belongs to the new log.
+    ///
+    /// If `only` is set, only those resources stop. An older executor ignores `only`.
     GiveWay { keeps_authority: bool, only: Option<Vec<ResourceId>> },
 }
 
-/// From a node's executor to its node daemon.
+/// A message from an executor to its local node daemon.
 #[allow(clippy::large_enum_variant, reason = "results, the large ones, are most of them")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExecutorReport {
-    /// Answers `Join`; `records` holds what is in flight with status `Pending`.
+    /// The response to `Join`. In `records`, operations in flight have the status `Pending`.
     History { authority: Authority, boot: BootId, executor: ExecutorId, records: Vec<OpRecord> },
-    /// A result, told again after each reconnection until acknowledged. `report` grows by one.
+    /// An operation result, resent after each reconnection until it is acknowledged. `report` is a
+    /// consecutive sequence number.
     Result { report: u64, record: OpRecord },
-    /// A command came under an authority lower than the highest seen.
+    /// A command was rejected because its authority is lower than the highest seen.
     Refused { authority: Authority, highest: Authority, transition_key: String },
 }
 

@@ -1,4 +1,4 @@
-//! Where things are on a host: every file, directory and socket that more than one program names.
+//! The paths of all files, directories and sockets that more than one program uses.
 //!
 //! All programs take their paths from one [`Paths`], so that a test (or a second cluster on one
 //! machine) can move the whole tree below another root with `SYSTOLE_ROOT`:
@@ -13,7 +13,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-/// The environment variable that names the root; unset or empty means `/`.
+/// The environment variable that sets the root directory. If it is unset or empty, the root is `/`.
 pub const ROOT_VARIABLE: &str = "SYSTOLE_ROOT";
 
 /// The paths of one host, all below one root.
@@ -43,101 +43,102 @@ macro_rules! paths {
 }
 
 impl Paths {
-    /// Returns the paths below `root`; `None` or an empty one means the host's own `/`.
+    /// Returns the paths below `root`. If `root` is `None` or empty, uses `/`.
     pub fn under(root: Option<OsString>) -> Self {
         let root = root.filter(|root| !root.is_empty()).map_or_else(|| "/".into(), PathBuf::from);
         Self { root }
     }
 
-    /// Returns the root everything is below.
     pub fn root(&self) -> &Path {
         &self.root
     }
 
-    /// Returns the path of a file given as it would be on a host of its own.
+    /// Resolves an absolute path relative to the root directory.
     pub fn at(&self, absolute: &str) -> PathBuf {
         self.root.join(absolute.trim_start_matches('/'))
     }
 
-    /// Returns where a distribution may keep the settings of a daemon, best first
-    /// (`/etc/default/NAME`, `/etc/sysconfig/NAME`).
+    /// Returns the possible paths of a daemon's environment file in order of preference:
+    /// `/etc/default/NAME`, `/etc/sysconfig/NAME`.
     pub fn settings(&self, name: &str) -> [PathBuf; 2] {
         [self.etc_dir().join("default").join(name), self.etc_dir().join("sysconfig").join(name)]
     }
 }
 
 paths! {
-    /// Configuration of the host.
+    /// The host's configuration directory.
     etc_dir = "etc";
 
     /// The cluster's members, links and quorum options.
     corosync_conf = "etc/corosync/corosync.conf";
-    /// Values that are kept out of the document.
+    /// The directory for secret parameter values that are kept out of the CIB.
     secrets_dir = "var/lib/pacemaker/lrm/secrets";
-    /// The key of the cluster's traffic, from which the peers' certificates derive too.
+    /// The key that encrypts cluster traffic. The peers' certificates are also derived from it.
     corosync_authkey = "etc/corosync/authkey";
-    /// Users and groups who may talk to the cluster beside root and haclient.
+    /// The directory that lists users and groups with cluster access besides root and haclient.
     uidgid_dir = "etc/corosync/uidgid.d";
     /// Configurations and keys of booth.
     booth_dir = "etc/booth";
     /// The key of remote nodes.
     pacemaker_authkey = "etc/pacemaker/authkey";
 
-    /// What is gone after a reboot, ours only.
+    /// The directory for Systole's runtime state, which a reboot clears.
     run_dir = "run/systole";
-    /// This boot's identity, random; changed means resources are gone.
+    /// The file with the random ID of this boot. A new ID means that the host's resources have
+    /// stopped.
     boot_id = "run/systole/boot-id";
-    /// Where tools talk to the node daemon (gRPC).
+    /// The node daemon's gRPC socket for tools.
     node_socket = "run/systole/node.sock";
-    /// Where the node daemon talks to the executor.
+    /// The executor's socket for the node daemon.
     lrmd_socket = "run/systole/lrmd.sock";
-    /// Process id and start time of the node daemon as its supervisor knows it.
+    /// The file with the node daemon's process ID and start time, as recorded by its supervisor.
     node_pid = "run/systole/node.pid";
-    /// Process id and start time of the executor as its supervisor knows it.
+    /// The file with the executor's process ID and start time, as recorded by its supervisor.
     lrmd_pid = "run/systole/lrmd.pid";
-    /// Runs of operations: a directory a call, left by the runners.
+    /// The directory in which runner processes keep one subdirectory per operation call.
     ops_dir = "run/systole/ops";
-    /// The calls and results of fence agents that run under runners.
+    /// The directory in which runner processes keep fence agent calls and their results.
     fence_runs_dir = "run/systole/fence-runs";
-    /// Where agents keep their state files (`HA_RSCTMP`), wiped at boot.
+    /// The directory for agents' state files (`HA_RSCTMP`), which is cleared at boot.
     resource_agents_run_dir = "run/resource-agents";
 
-    /// The document, its history and the log.
+    /// The directory for the CIB, its history and the replicated log.
     cib_dir = "var/lib/pacemaker/cib";
-    /// Left by `pcs cluster setup`: an empty store beside it may begin a log.
+    /// A marker file from `pcs cluster setup` that allows a node with an empty store to create a
+    /// new replicated log.
     birth_mark = "var/lib/pacemaker/cib/birth";
-    /// What happened in the cluster.
+    /// The directory for the cluster's event history.
     events_dir = "var/lib/pacemaker/events";
-    /// Kept inputs of the scheduler (`pe-input-N.bz2`).
+    /// The directory for saved scheduler inputs (`pe-input-N.bz2`).
     pengine_dir = "var/lib/pacemaker/pengine";
-    /// Everything the node daemon and the executor keep over a reboot.
+    /// The directory for all persistent state of the node daemon and the executor.
     pacemaker_dir = "var/lib/pacemaker";
-    /// The log of the node daemon and the executor.
+    /// The log file of the node daemon and the executor.
     pacemaker_log = "var/log/pacemaker/pacemaker.log";
 
-    /// What pcsd keeps: certificate, tokens, known hosts.
+    /// The directory for pcsd's certificate, tokens and known hosts.
     pcsd_dir = "var/lib/pcsd";
     /// pcsd's certificate.
     pcsd_certificate = "var/lib/pcsd/pcsd.crt";
     /// The private key of pcsd's certificate.
     pcsd_key = "var/lib/pcsd/pcsd.key";
-    /// Hosts this one has tokens for, as JSON.
+    /// The JSON file with this host's tokens for other hosts.
     pcsd_known_hosts = "var/lib/pcsd/known-hosts";
-    /// Tokens this host has given out, hashed.
+    /// The file with the hashes of the tokens that this host has issued.
     pcsd_users = "var/lib/pcsd/pcs_users.conf";
     /// Permissions of users and groups.
     pcsd_settings = "var/lib/pcsd/pcs_settings.conf";
     /// The password set by `pcs pcsd passwd`, hashed.
     pcsd_password = "var/lib/pcsd/password";
-    /// The other site's nodes, as JSON.
+    /// The JSON file that lists the nodes of the other disaster recovery site.
     pcsd_disaster_recovery = "var/lib/pcsd/disaster-recovery";
-    /// There when pcsd starts the cluster as it starts itself (hosts without systemd).
+    /// A marker file that makes pcsd start the cluster when pcsd starts, for hosts without systemd.
     pcsd_autostart = "var/lib/pcsd/cluster-enabled";
-    /// Where local users talk to pcsd.
+    /// The pcsd socket for local users.
     pcsd_socket = "run/pcsd.socket";
-    /// The socket of the system's log, where it has one.
+    /// The syslog socket, which may not exist.
     syslog = "dev/log";
-    /// The log of pcsd.
+    /// The log file of pcsd.
     pcsd_log = "var/log/pcsd/pcsd.log";
 }
 

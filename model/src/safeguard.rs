@@ -1,8 +1,8 @@
 //! Safeguards that the simulator can disable, to show that its invariants detect their absence.
 //!
-//! A core asks [`Safeguard::is_enabled`] at the place where the safeguard acts. Only the simulator calls
-//! [`Safeguard::disable_only`], and the call affects its own thread. No option, file or environment variable of the
-//! shipped program disables a safeguard.
+//! A state machine calls [`Safeguard::is_enabled`] where the safeguard applies. Only the simulator
+//! calls [`Safeguard::disable_only`], which affects only the calling thread. No option, file or
+//! environment variable of the shipped program disables a safeguard.
 
 use std::cell::Cell;
 
@@ -10,28 +10,31 @@ thread_local! {
     static DISABLED: Cell<Option<Safeguard>> = const { Cell::new(None) };
 }
 
-/// A rule inside a core that prevents one kind of failure.
+/// A rule in a state machine that prevents one kind of failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Safeguard {
     /// A fenced node is unfenced only after it has rebooted or has stopped all its resources.
     UnfenceAfterStop,
-    /// Resources that a node left running at an orderly stop do not start elsewhere.
+    /// Resources that a node left running after a graceful stop do not start elsewhere.
     LeftRunning,
-    /// A node gets no resources while a fence agent acts on it, and the agent's success covers the boot that it hit.
+    /// A node gets no resources while a fence agent acts on it, and a successful fencing applies to
+    /// the boot that was actually fenced.
     HoldWhileFencing,
-    /// A node that is heard again is spared before each attempt to fence it.
+    /// Before each fencing attempt, the fencing is cancelled if the target's heartbeats have
+    /// resumed.
     SpareHeardNode,
     /// An executor that does not respond is restarted. If that does not help, its node is fenced.
     ExecutorDeadline,
     /// A member whose heartbeats arrive but whose messages do not is fenced after a deadline.
     ConnectionDeadline,
-    /// A node that has just missed all its peers does not decide which of them is out.
+    /// A node that has just lost contact with all its peers does not decide which of them to evict.
     IsolatedNodeAbstains,
-    /// A node that was paused listens for one token before it declares a peer lost.
+    /// A node that was paused waits for one token timeout before it declares a peer lost.
     PausedNodeListens,
     /// A restarted executor remembers the highest authority that it has seen.
     StoredAuthority,
-    /// The tie breaker of a pair passes to the node that stays when the other one leaves in order.
+    /// In a two-node cluster, the tie breaker passes to the remaining node when the other node
+    /// leaves gracefully.
     TieBreakerHandover,
 }
 

@@ -1,4 +1,5 @@
-//! Scores: integers within ±1,000,000, which is infinity.
+//! Pacemaker scores: integers between -1,000,000 and 1,000,000, where the limits stand for
+//! infinity.
 
 use std::fmt;
 use std::ops::{Add, Neg};
@@ -6,16 +7,16 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// A preference for or against something; addition saturates and minus infinity wins.
+/// A Pacemaker score. Addition saturates, and `-INFINITY` plus any score is `-INFINITY`.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Score(i32);
 
 impl Score {
-    /// Must.
+    /// The score of a mandatory preference.
     pub const INFINITY: Self = Self(1_000_000);
-    /// Must not.
+    /// The score of a prohibition.
     pub const MINUS_INFINITY: Self = Self(-1_000_000);
     /// No preference.
     pub const ZERO: Self = Self(0);
@@ -31,18 +32,18 @@ impl Score {
         self.0
     }
 
-    /// Tells whether this is plus infinity.
+    /// Returns `true` if the score is `+INFINITY`.
     pub fn is_infinite(self) -> bool {
         self == Self::INFINITY
     }
 
-    /// Tells whether a text is a score and nothing else, as schemas and pcs want it.
+    /// Returns `true` if all of `text` is a valid score, as the CIB schema and pcs require.
     pub fn is_exact(text: &str) -> bool {
         let bare = text.strip_prefix(['+', '-']).unwrap_or(text);
         bare == "INFINITY" || (!bare.is_empty() && bare.bytes().all(|b| b.is_ascii_digit()))
     }
 
-    /// Tells whether this forbids.
+    /// Returns `true` if the score is `-INFINITY`.
     pub fn forbids(self) -> bool {
         self == Self::MINUS_INFINITY
     }
@@ -80,7 +81,7 @@ impl fmt::Display for Score {
     }
 }
 
-/// A text that is no score.
+/// The error for a string that is not a valid score.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("`{0}` is not a score (a number, INFINITY or -INFINITY)")]
 pub struct NotAScore(pub String);
@@ -88,8 +89,8 @@ pub struct NotAScore(pub String);
 impl FromStr for Score {
     type Err = NotAScore;
 
-    /// Reads `INFINITY`, `+INFINITY`, `-INFINITY` or the whole number that the text begins with, as
-    /// Pacemaker does; [`Score::is_exact`] tells whether the text is nothing else.
+    /// Parses `INFINITY`, `+INFINITY`, `-INFINITY` or a leading integer, as Pacemaker does. Use
+    /// [`Score::is_exact`] to reject trailing characters.
     fn from_str(text: &str) -> Result<Self, NotAScore> {
         match text {
             "INFINITY" | "+INFINITY" => return Ok(Self::INFINITY),
@@ -104,19 +105,19 @@ impl FromStr for Score {
         if !digits.starts_with(|c: char| c.is_ascii_digit()) {
             return Err(NotAScore(text.to_owned()));
         }
-        // more digits than a number can have
+        // The number overflows `i64`.
         Ok(if trimmed.starts_with('-') { Self::MINUS_INFINITY } else { Self::INFINITY })
     }
 }
 
-/// Reads the whole number that a text begins with; none when it begins with something else, or
-/// the number is too large.
+/// Parses the integer at the start of `text`. Returns `None` if there is no integer or it
+/// overflows.
 pub fn leading_number(text: &str) -> Option<i64> {
-    /// As many digits always fit.
+    /// The number of decimal digits that always fit in an `i64`.
     const DIGITS_MAX: usize = 18;
     let digits = text.as_bytes();
     if (1..=DIGITS_MAX).contains(&digits.len()) && digits.iter().all(u8::is_ascii_digit) {
-        // nearly all there are, and a history has thousands
+        // This fast path covers nearly all values, and an operation history has thousands.
         return Some(digits.iter().fold(0, |sum, digit| sum * 10 + i64::from(digit - b'0')));
     }
     let text = text.trim();
@@ -139,7 +140,7 @@ mod tests {
         assert_eq!(add(900_000, 200_000), 1_000_000);
     }
 
-    /// What Pacemaker's scheduler reads in each.
+    /// The expected values are those that Pacemaker's scheduler parses.
     #[test]
     fn scores_are_read_as_pacemaker_reads_them() {
         for (text, value) in [

@@ -1,18 +1,18 @@
-//! Two times that must not be mixed: monotonic for deadlines, wall time for rules and display.
+//! Two time types that must not be mixed: monotonic time for deadlines, and wall time for rules and
+//! display.
 
 use std::ops::{Add, Sub};
 
 use serde::{Deserialize, Serialize};
 
-/// Milliseconds on a clock that never goes back; comparable within one process (or one
-/// simulation) only.
+/// A monotonic time in milliseconds. Values are comparable only within one process or simulation.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Monotonic(pub u64);
 
 impl Monotonic {
-    /// Returns the milliseconds since `earlier`, 0 when it is later than `self`.
+    /// Returns the milliseconds since `earlier`, or 0 if `earlier` is later than `self`.
     pub fn since(self, earlier: Self) -> u64 {
         self.0.saturating_sub(earlier.0)
     }
@@ -34,7 +34,7 @@ impl Sub<u64> for Monotonic {
     }
 }
 
-/// Milliseconds since 1970-01-01 00:00:00 UTC; may jump, so never a deadline.
+/// Milliseconds since the Unix epoch. The clock can jump, so it must not be used for deadlines.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]

@@ -1,4 +1,4 @@
-//! Views: who is in, under which boot and incarnation, and whether that is a quorum.
+//! Membership views: the member nodes, their boots and incarnations, and the quorum state.
 
 use std::collections::BTreeMap;
 
@@ -6,37 +6,36 @@ use serde::{Deserialize, Serialize};
 
 use crate::{BootId, Incarnation, NodeId, NodeName};
 
-/// One node of a view.
+/// A node in a membership view.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// Its number.
     pub id: NodeId,
-    /// Its name.
     pub name: NodeName,
-    /// The boot its executor lives in.
+    /// The boot ID reported by the node's executor.
     pub boot: BootId,
-    /// The incarnation of its node daemon.
+    /// The incarnation of the node's daemon.
     pub incarnation: Incarnation,
 }
 
-/// An agreed, numbered set of nodes that all hear each other.
+/// An agreed, numbered set of nodes that all receive each other's heartbeats.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct View {
-    /// Grows with each view any member has been part of; corosync's ring sequence.
+    /// The view number, higher than that of any earlier view of any member. It corresponds to
+    /// corosync's ring sequence.
     pub number: u64,
-    /// The members by number; this node is among them.
+    /// The members by ID, including the local node.
     pub members: BTreeMap<NodeId, Member>,
-    /// Whether the members hold a quorum by votequorum's rules.
+    /// `true` if the members have quorum under votequorum's rules.
     pub quorate: bool,
 }
 
 impl View {
-    /// Tells whether a node is in under exactly this boot.
+    /// Returns `true` if `node` is a member with the given boot ID.
     pub fn has_boot(&self, node: NodeId, boot: BootId) -> bool {
         self.members.get(&node).is_some_and(|m| m.boot == boot)
     }
 
-    /// Returns the lowest member's number: the coordinator when there is no quorum.
+    /// Returns the lowest member ID. That node coordinates a partition without quorum.
     pub fn lowest(&self) -> Option<NodeId> {
         self.members.keys().next().copied()
     }

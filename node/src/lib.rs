@@ -1,4 +1,5 @@
-//! The node daemon's process: joins membership, document, controller and executor; serves tools.
+//! The node daemon, which connects membership, the CIB, the controller and the executor, and serves
+//! requests from tools.
 
 pub mod core;
 mod shell;

@@ -1,4 +1,4 @@
-//! The node daemon's messages and their wire twins.
+//! Conversions between the node daemon's messages and their protobuf types.
 
 use std::sync::Arc;
 
@@ -10,7 +10,8 @@ use wire::{peer, tools};
 use crate::core::decisions::Subject;
 use crate::core::message::{Action, Ask, Caller, Change, FenceWish, Outcome, PeerMessage, Target};
 
-/// Bytes from a peer that make no message: another version's, or a broken one's.
+/// The error for a peer message that cannot be decoded, because it is corrupt or from another
+/// version.
 #[derive(Debug, thiserror::Error)]
 #[error("a message of this kind is unknown here: {0}")]
 pub struct Unknown(String);
@@ -101,7 +102,7 @@ pub(crate) fn action_from_wire(action: tools::Action) -> Option<(Caller, Action)
         Kind::ForgetFencings(forget) => {
             Action::ForgetFencings { target: Some(forget.target).filter(|name| !name.is_empty()) }
         }
-        // a matter of the node itself: the shell has taken it before
+        // The I/O layer handles reloads before this conversion.
         Kind::Reload(_) => return None,
     };
     Some((caller_from_wire(action.caller), kind))
@@ -153,7 +154,7 @@ fn outcome_from_wire(outcome: tools::Outcome) -> Outcome {
     Outcome { code: ExitCode::from_code(outcome.code), message: outcome.message, xml: outcome.xml }
 }
 
-/// Returns what a tool wants to set, on a node that is resolved already.
+/// Converts a tool's attribute request into an update for the already resolved `node`.
 pub fn attribute_request(node: NodeId, request: tools::AttributeRequest) -> (Caller, SetAttribute) {
     let update = request.verb == i32::from(tools::attribute_request::Verb::Update as u8);
     let set = SetAttribute {
@@ -167,7 +168,7 @@ pub fn attribute_request(node: NodeId, request: tools::AttributeRequest) -> (Cal
     (caller_from_wire(request.caller), set)
 }
 
-/// Returns the answer to a query of attributes: (node, name, value) each.
+/// Converts the result of an attribute query into its reply.
 pub(crate) fn attribute_reply(
     found: Result<Vec<(String, String, String)>, Outcome>,
 ) -> tools::AttributeReply {
@@ -188,14 +189,14 @@ pub(crate) fn attribute_reply(
     }
 }
 
-/// Writes messages. A change of the status section, which goes to all members one after the other, is written once.
+/// A message encoder that serializes a status update only once when it is sent to all members.
 #[derive(Debug, Default)]
 pub(crate) struct MessageWriter {
     last: Option<(Arc<StatusUpdate>, Vec<u8>)>,
 }
 
 impl MessageWriter {
-    /// Returns the wire form of a message.
+    /// Converts a message to its protobuf form.
     pub(crate) fn write(&mut self, message: PeerMessage) -> peer::message::Kind {
         let update = match message {
             PeerMessage::Status(update) => update,
@@ -211,8 +212,8 @@ impl MessageWriter {
     }
 }
 
-/// Returns a message's wire form. crmd's own vocabulary (status changes, attributes) travels as
-/// its JSON, the same that the log and the journal hold.
+/// Converts a message to its protobuf form. Types of `crmd`, such as status updates and attributes,
+/// are embedded as the same JSON that the log and the journal use.
 pub fn message_to_wire(message: PeerMessage) -> peer::message::Kind {
     use peer::message::Kind;
     match message {
@@ -245,11 +246,11 @@ pub fn message_to_wire(message: PeerMessage) -> peer::message::Kind {
 }
 
 fn json<T: serde::Serialize>(value: &T) -> Vec<u8> {
-    // these types hold strings, numbers and lists: they always serialise
+    // Serializing strings, numbers and lists cannot fail.
     serde_json::to_vec(value).unwrap_or_default()
 }
 
-/// Returns the message that a wire form means.
+/// Converts a protobuf message to a `PeerMessage`.
 pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unknown> {
     use peer::message::Kind;
     let unknown = |e: &dyn std::fmt::Display| Unknown(e.to_string());

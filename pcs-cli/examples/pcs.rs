@@ -1,4 +1,5 @@
-//! `pcs` alone: it builds faster than the whole program, which helps when recorded commands are checked.
+//! A standalone `pcs` binary. It builds faster than the whole program, which helps when checking
+//! recorded commands.
 #![allow(clippy::exit, reason = "an exit status is what a command ends with")]
 
 fn main() {

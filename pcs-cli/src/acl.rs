@@ -1,4 +1,4 @@
-//! `pcs acl`.
+//! The `pcs acl` commands.
 
 use pcs::acl::{self, AclView, Holder, Permission};
 use pcs::property;
@@ -69,8 +69,8 @@ fn text(view: &AclView) -> Vec<String> {
     lines
 }
 
-/// Writes the commands that would make these lists. Permissions for a kind of element cannot be
-/// given by any command, so they are not among them.
+/// Returns the commands that recreate the ACLs. Permissions by object type are omitted, because no
+/// command can create them.
 fn commands(view: &AclView) -> Vec<String> {
     let mut commands = Vec::new();
     for role in &view.roles {
@@ -176,7 +176,7 @@ fn autodelete(context: &mut Context) -> bool {
     on
 }
 
-/// Reads `ROLE [to|from] [user|group] NAME`.
+/// Parses `ROLE [to|from] [user|group] NAME`.
 fn assignment(
     context: &mut Context,
     words: &[String],

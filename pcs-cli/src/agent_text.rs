@@ -1,4 +1,4 @@
-//! Agents and options of the cluster, described for people.
+//! Formats the descriptions of agents and cluster properties as text and JSON.
 
 use pcs::agent::AgentName;
 use pcs::metadata::{AgentMetadata, Parameter};
@@ -6,7 +6,7 @@ use pcs::text::quoted;
 
 use crate::context::{Cli, fail};
 
-/// Describes one parameter.
+/// Formats the description of one parameter.
 fn parameter(parameter: &Parameter, indent: &str) -> Vec<String> {
     let mut head = format!("{indent}{}", parameter.name);
     if parameter.deprecated {
@@ -49,7 +49,7 @@ fn parameter(parameter: &Parameter, indent: &str) -> Vec<String> {
     lines
 }
 
-/// Describes an agent and the operations that a resource of it has.
+/// Formats the description of an agent and its default operations.
 pub(crate) fn agent(
     name: &AgentName,
     metadata: &AgentMetadata,
@@ -92,14 +92,14 @@ pub(crate) fn agent(
     lines
 }
 
-/// Names properties that are not known: `property: 'a'`, `properties: 'a', 'b'`.
+/// Formats property names for an error message: `property: 'a'` or `properties: 'a', 'b'`.
 pub(crate) fn named_properties(names: &[&String]) -> String {
     let names: std::collections::BTreeSet<_> = names.iter().collect();
     let noun = if names.len() == 1 { "property" } else { "properties" };
     format!("{noun}: {}", quoted(names))
 }
 
-/// Describes properties of the cluster.
+/// Formats the descriptions of cluster properties.
 pub(crate) fn properties(options: &[Parameter], names: &[String], full: bool) -> Cli<Vec<String>> {
     let unknown: Vec<&String> =
         names.iter().filter(|name| !options.iter().any(|p| p.name == **name)).collect();
@@ -116,7 +116,7 @@ pub(crate) fn properties(options: &[Parameter], names: &[String], full: bool) ->
     Ok(lines)
 }
 
-/// Describes an agent for programs.
+/// Returns the description of an agent as JSON.
 pub(crate) fn agent_json(name: &AgentName, metadata: &AgentMetadata) -> serde_json::Value {
     let actions: Vec<serde_json::Value> = metadata
         .actions
@@ -143,7 +143,7 @@ pub(crate) fn agent_json(name: &AgentName, metadata: &AgentMetadata) -> serde_js
     })
 }
 
-/// Describes a parameter for programs.
+/// Returns the description of a parameter as JSON.
 pub(crate) fn parameter_json(parameter: &Parameter) -> serde_json::Value {
     let choices = (!parameter.choices.is_empty()).then_some(&parameter.choices);
     serde_json::json!({

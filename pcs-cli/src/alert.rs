@@ -1,4 +1,4 @@
-//! `pcs alert`.
+//! The `pcs alert` commands.
 
 use pcs::alert::{self, Alert, Select, Values};
 use pcs::nvset::SetView;
@@ -119,7 +119,7 @@ fn sets(title: &str, sets: &[SetView]) -> Vec<String> {
     lines
 }
 
-/// Shows which kinds of events an alert is for.
+/// Formats the event types that an alert receives.
 fn received(select: &Select) -> Vec<String> {
     let attributes = match select.attributes_select.as_slice() {
         [] => "attributes".to_owned(),
@@ -137,7 +137,7 @@ fn received(select: &Select) -> Vec<String> {
     lines
 }
 
-/// Shows alerts.
+/// Formats alerts as text.
 pub(crate) fn text(alerts: &[Alert]) -> Vec<String> {
     let mut lines = Vec::new();
     for alert in alerts {

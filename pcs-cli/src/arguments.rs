@@ -1,8 +1,9 @@
-//! Words and options of a command line. Options may stand anywhere; `--` ends them.
+//! Splits a command line into positional arguments and options. Options may appear anywhere before
+//! `--`.
 
 use std::collections::BTreeMap;
 
-/// Options that stand alone.
+/// The options that require no value.
 pub(super) const FLAGS: &[&str] = &[
     "--agent-validation",
     "--all",
@@ -57,7 +58,7 @@ pub(super) const FLAGS: &[&str] = &[
     "--wait",
 ];
 
-/// Options among them that may have a value behind a `=`.
+/// The flags that accept an optional value after `=`.
 const MAY_HAVE_VALUE: [&str; 2] = ["--wait", "--watch"];
 
 /// Options that take a value.
@@ -91,24 +92,25 @@ pub(super) const VALUED: &[&str] = &[
 /// Short options that take a value.
 const SHORT_VALUED: [(char, &str); 4] = [('f', "-f"), ('o', "-o"), ('p', "-p"), ('u', "-u")];
 
-/// A command line taken apart.
+/// A parsed command line.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Arguments {
-    /// Everything that is no option.
+    /// The positional arguments.
     pub(crate) words: Vec<String>,
-    /// Words that look like options and were taken for numbers.
+    /// The arguments that start with a dash but were parsed as negative numbers.
     pub(crate) numbers: Vec<String>,
-    /// What `-o` gives, which may be there often.
+    /// The values of the repeatable `-o` option.
     pub(crate) assigned: Vec<String>,
     options: BTreeMap<&'static str, Option<String>>,
-    /// The first option that is there more than once.
+    /// The first option that was given more than once.
     repeated: Option<&'static str>,
 }
 
 /// Commands that took `--master` before it was called `--promoted`.
 const PROMOTING: [&str; 4] = ["move", "move-with-constraint", "ban", "clear"];
 
-/// Returns a command line with `--promoted` for the `--master` of tutorials; none where it has none.
+/// Replaces the old `--master` option with `--promoted`. Returns `None` if there is nothing to
+/// replace.
 pub(crate) fn with_promoted(argv: &[String]) -> Option<Vec<String>> {
     const OLD: &str = "--master";
     let command = argv.iter().position(|word| word == "resource")? + 1;
@@ -119,23 +121,23 @@ pub(crate) fn with_promoted(argv: &[String]) -> Option<Vec<String>> {
     Some(argv.iter().map(new).collect())
 }
 
-/// Why a command line is none.
+/// An error in the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum NoArguments {
-    /// An option that pcs does not have, or has otherwise; the usage may help.
+    /// An unknown or misused option, with the error message.
     Unknown(String),
     /// An option that is given more than once.
     Repeated(&'static str),
 }
 
-/// Says whether a word that begins with a dash is a score or a number.
+/// Returns `true` if an argument that starts with a dash is a negative number or score.
 fn is_number(word: &str) -> bool {
     let rest = &word[1..];
     rest.eq_ignore_ascii_case("INFINITY") || rest.starts_with(|c: char| c.is_ascii_digit())
 }
 
 impl Arguments {
-    /// Takes a command line apart.
+    /// Parses a command line.
     pub(crate) fn parse(argv: &[String]) -> Result<Self, NoArguments> {
         let parsed = Self::taken_apart(argv).map_err(NoArguments::Unknown)?;
         match parsed.repeated {
@@ -238,7 +240,7 @@ impl Arguments {
         Ok(())
     }
 
-    /// Says whether an option is given.
+    /// Returns `true` if `option` was given.
     pub(crate) fn has(&self, option: &str) -> bool {
         self.options.contains_key(option)
     }
@@ -248,12 +250,12 @@ impl Arguments {
         self.options.get(option).and_then(Option::as_deref)
     }
 
-    /// Takes an option off the line and returns its value.
+    /// Removes an option and returns its value.
     pub(crate) fn take(&mut self, option: &str) -> Option<String> {
         self.options.remove(option).flatten()
     }
 
-    /// Gives an option a value, as if it had been typed.
+    /// Sets an option as if it had been given on the command line.
     pub(crate) fn set(&mut self, option: &'static str, value: &str) {
         self.options.insert(option, Some(value.to_owned()));
     }

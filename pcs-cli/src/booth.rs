@@ -1,5 +1,5 @@
-//! `pcs booth`: the configuration of the ticket manager, and the resources that run it. booth itself
-//! is a program of its own.
+//! The `pcs booth` commands, which manage the configuration and resources of the external booth
+//! ticket manager.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -18,7 +18,7 @@ use crate::json;
 use client::peers::{Fields, ask};
 use client::replace::replace_with_mode;
 
-/// As long as booth allows.
+/// The key length, which is the maximum that booth allows.
 const KEY_BYTES: usize = 64;
 
 fn usage<T>(command: &'static str) -> Cli<T> {
@@ -51,17 +51,17 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// The name of a configuration and where its files are.
+/// The name and file paths of a booth instance.
 struct Instance {
     name: String,
     config: PathBuf,
     key: PathBuf,
-    /// Whether somebody named the files, and knows where they are.
+    /// `true` if the user specified the paths with `--booth-conf` and `--booth-key`.
     given: bool,
 }
 
 impl Instance {
-    /// Takes `--name`, or `--booth-conf` and `--booth-key` with files anywhere.
+    /// Determines the instance from `--name`, `--booth-conf` and `--booth-key`.
     fn of(context: &Context) -> Cli<Self> {
         let name = context.arguments.value("--name").unwrap_or("booth").to_owned();
         if !booth::is_instance_name(&name) {
@@ -104,7 +104,7 @@ impl Instance {
         write(&self.config, config.to_text().as_bytes(), 0o644)
     }
 
-    /// Returns the path that the resources of this configuration name.
+    /// Returns the configuration path as it appears in the instance's cluster resources.
     fn named(&self) -> String {
         format!("/etc/booth/{}.conf", self.name)
     }
@@ -142,7 +142,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Reads `sites ADDRESS… [arbitrators ADDRESS…]`.
+/// Parses `sites ADDRESS… [arbitrators ADDRESS…]`.
 fn peers(words: &[String]) -> Cli<(Vec<String>, Vec<String>)> {
     let (mut sites, mut arbitrators) = (Vec::new(), Vec::new());
     let mut into: Option<&mut Vec<String>> = None;
@@ -172,7 +172,8 @@ fn setup(context: &mut Context, words: &[String]) -> Cli {
     let config =
         context.with_reports(|reports| Config::new(&sites, &arbitrators, &key_name, reports))?;
     for (what, path) in [("key", &instance.key), ("config", &instance.config)] {
-        // files that are named are meant; those in booth's own folder may serve a cluster
+        // Explicitly named files may be overwritten, but files in booth's default directory may be
+        // in use.
         if path.exists() && !context.force() && !context.has("--booth-conf") {
             print_error(&format!(
                 "Error: Booth {what} file '{}' already exists, use --force to override",
@@ -188,7 +189,8 @@ fn setup(context: &mut Context, words: &[String]) -> Cli {
     instance.write(&config)
 }
 
-/// Writes the option that some builds of booth want, or takes it away for those that do not know it.
+/// Adds the `enable-authfile` option that some booth builds require, or removes it for builds that
+/// reject it.
 fn authfile(context: &mut Context, command: &str, words: &[String]) -> Cli {
     context.supports(&["--booth-conf", "--booth-key", "--name"])?;
     let enable = command == "enable-authfile";
@@ -252,7 +254,7 @@ fn ticket(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Has booth give a ticket to a site, or take it back.
+/// Runs `booth grant` or `booth revoke` for a ticket.
 fn hand_over(context: &mut Context, verb: &str, words: &[String]) -> Cli {
     context.supports(&["--name"])?;
     let instance = Instance::of(context)?;
@@ -275,7 +277,8 @@ fn hand_over(context: &mut Context, verb: &str, words: &[String]) -> Cli {
         .map(drop)
 }
 
-/// Runs a program that belongs to booth, and returns what it prints.
+/// Runs an external command and returns its standard output. `failure` is the prefix of the error
+/// message.
 fn outside(command: &mut Command, failure: &str) -> Cli<String> {
     let program = command.get_program().to_string_lossy().into_owned();
     match command.output() {
@@ -331,7 +334,7 @@ fn restart(context: &mut Context, words: &[String]) -> Cli {
     crate::resource::live::run(context, "restart", &ids)
 }
 
-/// Asks another host for its configuration.
+/// Fetches the booth configuration from another host.
 fn fetch(context: &Context, node: &str, name: &str) -> Cli<BoothFiles> {
     let known = hosts::known_hosts()?;
     let peers = hosts::peers(&known, std::slice::from_ref(&node.to_owned()))?;
@@ -403,7 +406,7 @@ fn sync(context: &mut Context, words: &[String]) -> Cli {
     each(&peers, Request::SetBoothConfig, &fields, limit, "Booth config saved", &failure)
 }
 
-/// Prints what booth says of itself.
+/// Prints booth's tickets, peers and daemon status.
 pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--name"])?;
     if !words.is_empty() {

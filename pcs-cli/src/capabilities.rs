@@ -1,10 +1,11 @@
-//! What this pcs can do, by the names under which programs that drive pcs ask for it: the second line of
-//! `pcs --version --full`.
+//! The capability names that `pcs --version --full` prints on its second line, for programs that
+//! drive pcs.
 //!
-//! Only what works is named: `tests/cli/capabilities.rs` has a command for each. What concerns fence actions, SBD, quorum
-//! devices, bundles, tickets and remote nodes of a running cluster is added together with it.
+//! Only working features are listed, and `tests/cli/capabilities.rs` has a command for each.
+//! Capabilities for fence actions, SBD, quorum devices, bundles, tickets and remote nodes on a
+//! running cluster are added together with their implementation.
 
-/// The names, sorted.
+/// The capability names, sorted.
 pub const CAPABILITIES: &[&str] = &[
     "cluster.config.backup-local",
     "cluster.config.restore-cluster",

@@ -1,4 +1,4 @@
-//! Colours, on terminals only: what is wrong is red, what should be looked at is yellow.
+//! Coloured terminal output: errors are red and warnings are yellow.
 
 use std::io::IsTerminal;
 
@@ -9,15 +9,14 @@ const CYAN: &str = "\u{1b}[36m";
 const BOLD: &str = "\u{1b}[1m";
 const PLAIN: &str = "\u{1b}[0m";
 
-/// Says whether a stream is to be coloured: a terminal that can, of a user who has not said no
-/// (`NO_COLOR`).
+/// Returns `true` if `stream` is a terminal that supports colour and `NO_COLOR` is not set.
 pub(crate) fn wanted(stream: &impl IsTerminal) -> bool {
     let set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
     let dumb = std::env::var_os("TERM").is_none_or(|term| term.is_empty() || term == "dumb");
     stream.is_terminal() && !set("NO_COLOR") && !dumb
 }
 
-/// Colours what a message begins with.
+/// Colours a message's prefix, such as `Error:`.
 pub(crate) fn message(text: &str) -> String {
     let kinds = [
         ("Error:", RED),
@@ -45,7 +44,7 @@ fn colour_of(word: &str) -> Option<&'static str> {
     }
 }
 
-/// Colours the words of a state, and makes headings bold.
+/// Colours the state words in status output and makes headings bold.
 pub(crate) fn status(text: &str) -> String {
     let mut painted = String::with_capacity(text.len() * 2);
     for line in text.split_inclusive('\n') {
@@ -57,7 +56,7 @@ pub(crate) fn status(text: &str) -> String {
         let mut rest = line;
         while !rest.is_empty() {
             let is_letter = |c: char| c.is_ascii_alphabetic();
-            // a letter inside a name like `Online-1` begins no word
+            // Only whole words are coloured, not parts of a name such as `Online-1`.
             let end = rest.find(|c: char| !is_letter(c)).unwrap_or(rest.len());
             let (word, tail) = rest.split_at(end);
             let inside_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');

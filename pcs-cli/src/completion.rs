@@ -1,6 +1,7 @@
-//! `pcs completion`: scripts for shells, and the words they ask for. The shells know nothing of pcs:
-//! they hand over what is typed, and get what may come next, from the table of usages and from the
-//! document.
+//! The `pcs completion` command, which prints shell completion scripts and computes completions.
+//!
+//! The scripts pass the typed words back to pcs, which finds the candidates in the usage table and
+//! the CIB.
 
 use std::collections::BTreeMap;
 
@@ -62,7 +63,7 @@ complete -c pcs -s f -r -F
 complete -c pcs -n '__fish_seen_subcommand_from import' -F
 "#;
 
-/// A word that may come next, and what it is.
+/// The completion candidates, each with its description.
 type Words = BTreeMap<String, String>;
 
 /// Runs `pcs completion …`.
@@ -84,10 +85,10 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Returns what may stand in the place of the last word.
+/// Returns the completions for the last word in `typed`.
 fn answer(context: &mut Context, typed: &[&str]) -> Words {
     let Some((current, before)) = typed.split_last() else { return Words::new() };
-    // the options do not count as words, and neither do their values
+    // Skip options and their values.
     let mut words: Vec<&str> = Vec::new();
     let mut file = None;
     let mut rest = before.iter();
@@ -119,7 +120,7 @@ fn answer(context: &mut Context, typed: &[&str]) -> Words {
     if current.starts_with('-') {
         found.extend(GLOBAL.iter().map(|(name, about)| ((*name).to_owned(), (*about).to_owned())));
     }
-    // options are offered to who begins one
+    // Offer options only if the current word starts with a dash.
     let option = current.starts_with('-');
     found.retain(|word, _| {
         word.starts_with(current) && word != current && word.starts_with('-') == option
@@ -131,7 +132,8 @@ fn words_of(text: &str) -> impl Iterator<Item = &str> {
     text.split_whitespace()
 }
 
-/// Tells whether the first words typed are those of a command; one like `<id>` stands for any.
+/// Returns `true` if `typed` and the command `name` match as far as both go. A placeholder such as
+/// `<id>` matches any word.
 fn begins(typed: &[&str], name: &[&str]) -> bool {
     typed.iter().zip(name).all(|(typed, word)| typed == word || word.starts_with('<'))
 }
@@ -139,7 +141,7 @@ fn begins(typed: &[&str], name: &[&str]) -> bool {
 fn in_area(context: &mut Context, area: &str, rest: &[&str], current: &str) -> Words {
     let rows: Vec<&Row> = usage::commands().filter(|row| row.0 == area).collect();
     let mut found = Words::new();
-    // words of commands that go on here
+    // Offer the next word of each command that matches so far.
     let mut places = Vec::new();
     for (_, command, _, about) in &rows {
         let name: Vec<&str> = words_of(command).collect();
@@ -161,7 +163,7 @@ fn in_area(context: &mut Context, area: &str, rest: &[&str], current: &str) -> W
     {
         from_document(&cib, area, command, place, current, &mut found);
     }
-    // what the longest command that is typed already takes
+    // Offer the arguments of the longest command that has been typed completely.
     let taken = |row: &&&Row| {
         let name: Vec<&str> = words_of(row.1).collect();
         (rest.len() >= name.len() && begins(rest, &name)).then_some(name.len())
@@ -174,7 +176,7 @@ fn in_area(context: &mut Context, area: &str, rest: &[&str], current: &str) -> W
     found
 }
 
-/// Adds what the arguments of a command offer.
+/// Adds the completions for a command's arguments to `found`.
 fn arguments(context: &mut Context, row: &Row, given: &[&str], current: &str, found: &mut Words) {
     let (area, name, arguments, _) = *row;
     let mut add = |word: &str, about: &str| {
@@ -196,7 +198,7 @@ fn arguments(context: &mut Context, row: &Row, given: &[&str], current: &str, fo
     }
     let wants = |place: &str| arguments.contains(place);
     if wants("<agent>") || wants("]<agent>") {
-        // the agent stands behind the id where there is one
+        // The agent follows the ID if the command takes one.
         let place = usize::from(arguments.starts_with("<id>"));
         if given.len() == place {
             found.extend(agents(context.agents(), area == "stonith", current));
@@ -216,7 +218,7 @@ fn arguments(context: &mut Context, row: &Row, given: &[&str], current: &str, fo
         }
         return;
     }
-    // a document that can't be read offers nothing, and a shell must not show why
+    // Ignore an unreadable CIB, because completion must not print errors.
     let Some(cib) = document(context) else { return };
     from_document(&cib, area, name, &remaining(arguments, given.len()), current, found);
     if matches!((area, name), ("resource" | "stonith", "update"))
@@ -229,7 +231,8 @@ fn arguments(context: &mut Context, row: &Row, given: &[&str], current: &str, fo
     }
 }
 
-/// Returns a usage without its leading single values, such as `<id>`, that are typed already.
+/// Returns the usage string without the leading placeholders, such as `<id>`, that are already
+/// typed.
 fn remaining(arguments: &str, typed: usize) -> String {
     let is_single = |word: &&str| {
         let word = word.strip_prefix('[').and_then(|word| word.strip_suffix(']')).unwrap_or(word);
@@ -247,7 +250,7 @@ fn document(context: &mut Context) -> Option<Element> {
     context.cib().ok()
 }
 
-/// Adds the ids and names of a document.
+/// Adds the IDs and names from the CIB that match the placeholders in `arguments`.
 fn from_document(
     cib: &Element,
     area: &str,
@@ -314,7 +317,8 @@ fn from_document(
     }
 }
 
-/// Returns the agents that are installed, as far as what is typed does not rule them out.
+/// Returns the installed agents. Non-OCF resource agents are listed only if `current` starts with
+/// their standard.
 fn agents(agents: &Agents, stonith: bool, current: &str) -> Words {
     let none = String::new;
     if stonith {
@@ -322,7 +326,7 @@ fn agents(agents: &Agents, stonith: bool, current: &str) -> Words {
     }
     let mut found = Words::new();
     for standard in agents.standards().into_iter().filter(|s| s != "stonith") {
-        // there are hundreds of units; they are offered when they are asked for
+        // There can be hundreds of systemd units, so list them only after the standard is typed.
         if standard != "ocf" && !current.starts_with(&format!("{standard}:")) {
             found.insert(format!("{standard}:"), none());
             continue;
@@ -341,10 +345,10 @@ fn agents(agents: &Agents, stonith: bool, current: &str) -> Words {
     found
 }
 
-/// Returns the parameters of an agent with a `=` behind each.
+/// Returns an agent's parameter names, each followed by `=`.
 fn parameters(agents: &Agents, agent: &str, stonith: bool) -> Words {
     let name = if stonith { Some(AgentName::stonith(agent)) } else { AgentName::parse(agent) };
-    // `resource create` takes a bare name if one provider has it
+    // `resource create` accepts an agent name without standard and provider.
     let name = name.or_else(|| {
         let mut installed =
             self::agents(agents, false, "").into_keys().filter_map(|name| AgentName::parse(&name));

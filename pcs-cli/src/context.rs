@@ -1,4 +1,4 @@
-//! What a command has at hand: its options, the document, its output.
+//! The state of a running command: its options, the CIB and its output.
 
 use std::io::Write as _;
 
@@ -19,21 +19,21 @@ use crate::{colour, usage};
 mod document;
 mod waiting;
 
-/// Why a command did not work.
+/// The error of a failed command.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// The words make no sense: show the usage of a command.
+    /// The arguments are invalid, so the usage text is printed.
     Usage {
-        /// The area; empty for all of pcs.
+        /// The top-level command, such as `resource`. Empty for the usage of `pcs` itself.
         area: &'static str,
-        /// The command in it; empty for all of the area.
+        /// The subcommand. Empty for the usage of the whole top-level command.
         command: &'static str,
     },
-    /// This is wrong; nothing more to be said.
+    /// An error message that has not been printed yet.
     Text(String),
-    /// The reports have been printed and say why.
+    /// The error messages have already been printed.
     Reported,
-    /// Everything is said; leave with this status.
+    /// Exit with this status and print nothing more.
     Exit(i32),
 }
 
@@ -43,30 +43,31 @@ impl From<String> for Failure {
     }
 }
 
-/// What a command returns.
+/// The result of a command.
 pub(crate) type Cli<T = ()> = Result<T, Failure>;
 
-/// Fails with a text.
+/// Returns an error with the given message.
 pub(crate) fn fail<T>(text: impl Into<String>) -> Cli<T> {
     Err(Failure::Text(text.into()))
 }
 
-/// The world of one command line.
+/// The state of one `pcs` invocation.
 #[derive(Debug)]
 pub(crate) struct Context {
-    /// The command line.
     pub(crate) arguments: Arguments,
-    /// What goes to stdout at the end.
+    /// Buffered output for stdout.
     pub(crate) stdout: String,
     pub(crate) session: Session,
-    /// Whether stdout is a state of the cluster, which is coloured on a terminal.
+    /// `true` if the output is cluster status, which is coloured and word-wrapped on a terminal.
     pub(crate) shows_status: bool,
-    /// Whether stdout is sentences, which are broken between words on a terminal, as a state is.
+    /// `true` if the output is prose, which is word-wrapped on a terminal.
     pub(crate) shows_sentences: bool,
-    /// Whether the command is a step of another one that has `--force`; not every step takes that option itself.
+    /// `true` if this command is a step of another command that was given `--force`. Some steps do
+    /// not accept that option themselves.
     pub(crate) forces_steps: bool,
     hints: bool,
-    /// Whether a refused change is told with one line less, as some commands do.
+    /// `true` to omit a trailing blank line from the error about an invalid CIB, as some pcs
+    /// commands do.
     pub(crate) terse: bool,
 }
 
@@ -75,7 +76,6 @@ fn source(arguments: &Arguments) -> Source {
 }
 
 impl Context {
-    /// Makes the world of a command line.
     pub(crate) fn new(arguments: Arguments) -> Self {
         let hints = match arguments.value("--hints") {
             Some("always") => true,
@@ -112,7 +112,8 @@ impl Context {
         &self.session.host().agents
     }
 
-    /// Warns about numbers that only happen to be no options.
+    /// Warns about negative numbers given without `--`, which a future version may parse as
+    /// options.
     pub(crate) fn warn_of_numbers(&mut self) {
         if !self.arguments.numbers.is_empty() {
             let numbers = pcs::text::quoted(&self.arguments.numbers);
@@ -120,7 +121,7 @@ impl Context {
         }
     }
 
-    /// Checks what holds for every command.
+    /// Validates the options that all commands accept.
     pub(crate) fn prepare(&mut self) -> Cli {
         if let Some(value) = self.arguments.value("--request-timeout")
             && !value.parse::<u32>().is_ok_and(|seconds| seconds > 0)
@@ -140,20 +141,20 @@ impl Context {
         Ok(())
     }
 
-    /// Says whether an option is given.
+    /// Returns `true` if the option is given.
     pub(crate) fn has(&self, option: &str) -> bool {
         self.arguments.has(option)
     }
 
-    /// Says whether what can be overridden is to be.
+    /// Returns `true` if `--force` applies to this command.
     pub(crate) fn force(&self) -> bool {
         self.forces_steps || self.has("--force")
     }
 
-    /// Refuses options this command does not take.
+    /// Returns an error if an option that is not in `options` is given.
     pub(crate) fn supports(&self, options: &[&str]) -> Cli {
         let mut unsupported = self.arguments.unsupported(options);
-        // what works on a document can be planned, unless it tells other hosts as well
+        // Any command that accepts `-f` also accepts `--plan`, unless it contacts other hosts too.
         if options.contains(&"--plan")
             || (options.contains(&"-f") && (self.has("-f") || !options.contains(&"--skip-offline")))
         {
@@ -177,7 +178,7 @@ impl Context {
         ))
     }
 
-    /// Refuses options that a command does not take which took others in earlier versions.
+    /// Like `supports`, but adds a hint that the command's syntax has changed in pcs 0.12.
     pub(crate) fn supports_hinted(&self, options: &[&str]) -> Cli {
         let result = self.supports(options);
         if let Err(Failure::Text(text)) = &result {
@@ -190,7 +191,7 @@ impl Context {
         result
     }
 
-    /// Returns how data is to be printed.
+    /// Returns the validated value of `--output-format`, which defaults to `text`.
     pub(crate) fn output_format(&self, supported: &[&str]) -> Cli<String> {
         match self.arguments.value("--output-format") {
             None => Ok("text".to_owned()),
@@ -202,7 +203,7 @@ impl Context {
         }
     }
 
-    /// Prints data as JSON where that is asked for; says whether it was.
+    /// Prints `data` and returns `true` if the output format is JSON.
     pub(crate) fn as_json<T: serde::Serialize>(&mut self, data: impl FnOnce() -> T) -> Cli<bool> {
         let json = self.output_format(&["json", "text"])? == "json";
         if json {
@@ -218,41 +219,41 @@ impl Context {
         self.stdout.push('\n');
     }
 
-    /// Adds lines to stdout; nothing when there are none.
+    /// Adds lines to stdout.
     pub(crate) fn print_lines(&mut self, lines: &[String]) {
         for line in lines {
             self.print(line);
         }
     }
 
-    /// Adds a text of somebody else to stdout; nothing when it is empty.
+    /// Adds another program's output to stdout, unless that output is blank.
     pub(crate) fn print_text(&mut self, text: &str) {
         if !text.trim().is_empty() {
             self.print(text.trim_end());
         }
     }
 
-    /// Says on stderr what is being done; a plan does nothing, and says nothing.
+    /// Prints a progress message to stderr, except with `--plan`.
     pub(crate) fn progress(&self, text: &str) {
         if !self.is_plan() {
             print_error(text);
         }
     }
 
-    /// Warns on stderr.
+    /// Prints a warning to stderr.
     pub(crate) fn warn(&mut self, text: &str) {
         print_error(&format!("Warning: {text}"));
     }
 
-    /// Warns about an old spelling.
+    /// Prints a deprecation warning to stderr.
     pub(crate) fn deprecated(&mut self, text: &str) {
         print_error(&format!("Deprecation Warning: {text}"));
     }
 
-    /// Writes what was printed so far to stdout; false when nobody reads it any more.
+    /// Writes the buffered output to stdout. Returns `false` if the write fails.
     pub(crate) fn flush(&mut self) -> bool {
         let mut text = std::mem::take(&mut self.stdout);
-        // `--watch` has made it fit already, and data stays as it is
+        // `--watch` wraps its own output, and JSON and XML must not be wrapped.
         if (self.shows_status || self.shows_sentences)
             && !self.has("--watch")
             && !text.starts_with(['{', '[', '<'])
@@ -265,7 +266,7 @@ impl Context {
         let text = if painted { colour::status(&text) } else { text };
         let written = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush());
         if let Err(error) = &written
-            // a reader that went away early (`| head`) is no error of ours
+            // A reader that exits early (`| head`) is not an error.
             && error.kind() != std::io::ErrorKind::BrokenPipe
         {
             print_error(&format!("Error: the output is not complete: {error}"));
@@ -273,27 +274,27 @@ impl Context {
         written.is_ok()
     }
 
-    /// Tells a person what they probably meant.
+    /// Prints a "did you mean" hint with the names in `near`, if hints are enabled.
     pub(crate) fn hint_text(&self, near: &[String]) {
         if self.hints && !near.is_empty() {
             print_error(&format!("Hint: did you mean {}?", near.join(" or ")));
         }
     }
 
-    /// Tells a person, not a script, more about what went wrong.
+    /// Prints a hint, if hints are enabled. By default they are enabled only on a terminal.
     pub(crate) fn remark(&self, text: &str) {
         if self.hints {
             print_error(&format!("Hint: {text}"));
         }
     }
 
-    /// Prints why a command did not work and returns the exit status.
+    /// Prints the error of a failed command and returns the exit status.
     pub(crate) fn explain(&mut self, failure: &Failure) -> i32 {
         match failure {
             Failure::Usage { area, command } => {
                 let words = self.arguments.words.get(1..).unwrap_or_default();
                 print_error(usage::of_words(area, command, words).trim_end());
-                // behind the usage, where it is still seen
+                // The hint comes after the usage text so that it does not scroll out of sight.
                 if let Some(command) = usage::meant(&self.arguments.words) {
                     self.remark(&format!("did you mean '{command}'?"));
                 }

@@ -45,7 +45,8 @@ fn run(context: &mut Context, words: &[String], kind: Kind) -> Cli {
             context.change(|env| defaults::update(env, kind, &pairs))
         }
         "set" => run_set(context, rest, kind),
-        // `pcs resource defaults resource-stickiness=100`, as it was spelled up to 0.11
+        // This is the syntax of pcs 0.11 and earlier:
+        // `pcs resource defaults resource-stickiness=100`.
         old if old.contains('=') => {
             context.supports(&["-f", "--force"])?;
             let area = kind.command();
@@ -101,7 +102,7 @@ fn create(context: &mut Context, words: &[String], kind: Kind) -> Cli {
     context.change(|env| defaults::create(env, kind, &new, force))
 }
 
-/// Joins the words of a rule; several words are the old spelling of one.
+/// Joins the words of a rule. Warns if there are several, because that syntax is deprecated.
 fn rule_words(context: &mut Context, sections: &Sections) -> Option<String> {
     let words = sections.flat("rule");
     if words.len() > 1 {
@@ -146,7 +147,7 @@ fn config(context: &mut Context, words: &[String], kind: Kind) -> Cli {
     Ok(())
 }
 
-/// Shows defaults.
+/// Formats sets of defaults as text.
 pub(crate) fn lines(all: &Defaults, ids: bool) -> Vec<String> {
     [("Attributes", &all.instance_attributes), ("Meta Attrs", &all.meta_attributes)]
         .into_iter()

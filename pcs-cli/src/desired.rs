@@ -1,4 +1,4 @@
-//! `pcs export` and `pcs apply`: the configuration as a file.
+//! `pcs export` and `pcs apply`, which write the configuration to a file and apply it from one.
 
 use std::path::Path;
 
@@ -42,13 +42,14 @@ pub(crate) fn export(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Runs `pcs apply -f DESIRED`, or `pcs -f FILE apply DESIRED` on a file.
+/// Runs `pcs apply -f DESIRED` on the running cluster, or `pcs -f FILE apply DESIRED` on a file.
 pub(crate) fn apply(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-f", "--wait"])?;
     let usage = Err(Failure::Usage { area: "apply", command: "" });
     let file = match words {
         [file] => file.clone(),
-        // the one file that is named is what is to be; it becomes so in the running cluster
+        // Without an argument, `-f` names the desired configuration, which is applied to the
+        // running cluster.
         [] => match context.arguments.take("-f") {
             Some(file) => file,
             None => return usage,
@@ -64,7 +65,7 @@ pub(crate) fn apply(context: &mut Context, words: &[String]) -> Cli {
     let ((before, after), ()) = context.attempt(|env| desired::apply(env, &wanted))?;
     let patch = cib::patch::diff_unversioned(&before, &after);
     if patch.children().next().is_none() {
-        // the same but for comments and the like
+        // The CIBs differ at most in details such as comments.
         context.push(&before, &before)?;
         context.print("Nothing to do: the configuration is as desired");
         return Ok(());

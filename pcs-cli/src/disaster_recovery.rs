@@ -1,5 +1,6 @@
-//! `pcs dr`: two clusters that stand in for each other. Each node keeps a file that names the nodes
-//! of the other site; nothing is moved by itself.
+//! `pcs dr`: disaster recovery with a primary and a recovery cluster.
+//!
+//! Each node stores a file that lists the nodes of the other site. There is no automatic failover.
 
 use pcs::cluster::protocol::{FileKind, Request};
 use serde::{Deserialize, Serialize};
@@ -15,7 +16,7 @@ fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "dr", command })
 }
 
-/// What a site is for.
+/// The role of a site.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 enum Role {
@@ -48,7 +49,7 @@ struct Site {
     role: Role,
 }
 
-/// The file, in pcsd's published form.
+/// The disaster-recovery configuration file, in the format of the original pcsd.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Sites {
     local: Local,
@@ -61,7 +62,7 @@ impl Sites {
         Self { local: Local { role }, remote_sites: vec![Site { nodes, role: other }] }
     }
 
-    /// Reads the file of this host; none when there is none.
+    /// Reads this host's disaster-recovery file. Returns `None` if it does not exist.
     fn load() -> Cli<Option<Self>> {
         let path = hosts::paths().pcsd_disaster_recovery();
         match std::fs::read_to_string(&path) {
@@ -123,7 +124,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Asks hosts one after the other until one answers.
+/// Sends a request to each host in turn and returns the first successful response.
 fn first(
     peers: &[RemoteHost],
     request: Request,
@@ -160,11 +161,11 @@ fn set(context: &mut Context, words: &[String]) -> Cli {
         .or_else(|error| fail(error.to_string()))?;
     let there = hosts::node_names(&other);
     let (local, remote) = (hosts::peers(&known, &here)?, hosts::peers(&known, &there)?);
-    // sites that know of each other only in part are worse than none that do
+    // Check that all nodes are reachable first, because a partial configuration is worse than none.
     let everybody = [local.clone(), remote.clone()].concat();
     crate::cluster::steps::reachable(context, everybody)?;
     let limit = hosts::request_timeout(context);
-    // the other site first: when it can't be told, nothing has changed here
+    // Configure the remote site first, so that the local site is unchanged if that fails.
     let steps = [
         (&remote, Sites::new(Role::Recovery, Role::Primary, &here)),
         (&local, Sites::new(Role::Primary, Role::Recovery, &there)),
@@ -200,7 +201,7 @@ fn status(context: &mut Context, words: &[String]) -> Cli {
             context.print("");
         }
         context.print(&format!("--- {which} cluster - {} site ---", role.title()));
-        // a host that nobody knows can't be asked; one that is known is enough
+        // Skip hosts that are not authenticated. One reachable host per site is enough.
         let peers: Vec<RemoteHost> = names
             .iter()
             .filter_map(|name| {

@@ -1,4 +1,4 @@
-//! `pcs host`: proving oneself to hosts, and forgetting them.
+//! `pcs host`: authenticates to hosts and removes their tokens.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,10 +10,11 @@ use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts;
 use client::peers::{RemoteHost, Trouble, ask_all};
 
-/// A password check may ask a directory service, and a wrong one is answered late on purpose.
+/// The timeout for authentication. It is long because the password check may query a directory
+/// service, and a rejection is deliberately delayed.
 const AUTH_TIMEOUT: Duration = Duration::from_secs(35);
 
-/// `pcs host …`
+/// Runs `pcs host …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     match words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         Some(("auth", rest)) => auth(context, rest),
@@ -30,13 +31,13 @@ fn auth(context: &mut Context, words: &[String]) -> Cli {
     run_auth(context, words)
 }
 
-/// Proves oneself to the hosts in `NODE [addr=ADDRESS[:PORT]]…`.
+/// Authenticates to the hosts given as `NODE [addr=ADDRESS[:PORT]]…`.
 pub(crate) fn run_auth(context: &Context, words: &[String]) -> Cli {
     let hosts = parse(words)?;
     authorize(context, hosts)
 }
 
-/// Reads `NAME [addr=ADDRESS[:PORT]]…`.
+/// Parses `NAME [addr=ADDRESS[:PORT]]…`.
 fn parse(words: &[String]) -> Cli<BTreeMap<String, Vec<Destination>>> {
     let mut hosts: BTreeMap<String, Vec<Destination>> = BTreeMap::new();
     let mut current: Option<String> = None;
@@ -68,7 +69,7 @@ fn parse(words: &[String]) -> Cli<BTreeMap<String, Vec<Destination>>> {
     Ok(hosts)
 }
 
-/// Reads `ADDRESS`, `ADDRESS:PORT`, `[ADDRESS]:PORT`.
+/// Parses `ADDRESS`, `ADDRESS:PORT` or `[ADDRESS]:PORT`.
 fn destination(text: &str) -> Cli<Destination> {
     let wrong = |port: &str| format!("Invalid port number '{port}', use 1..65535");
     let port = |port: &str| match port.parse::<u16>() {
@@ -82,7 +83,7 @@ fn destination(text: &str) -> Cli<Destination> {
         };
         return Ok(Destination { addr: address.to_owned(), port });
     }
-    // More than one colon: an IPv6 address without a port.
+    // Text with more than one colon is an IPv6 address without a port.
     match text.split_once(':') {
         Some((address, number)) if !number.contains(':') => {
             Ok(Destination { addr: address.to_owned(), port: port(number)? })
@@ -92,7 +93,7 @@ fn destination(text: &str) -> Cli<Destination> {
     }
 }
 
-/// Proves oneself to hosts by user and password, and keeps their tokens.
+/// Authenticates to hosts with a user name and password, and stores their tokens.
 fn authorize(context: &Context, hosts: BTreeMap<String, Vec<Destination>>) -> Cli {
     let user = match context.arguments.value("-u") {
         Some(user) => user.to_owned(),
@@ -151,7 +152,7 @@ fn authorize(context: &Context, hosts: BTreeMap<String, Vec<Destination>>) -> Cl
     if failed { Err(Failure::Reported) } else { Ok(()) }
 }
 
-/// Says why a host could not be asked, and what to look at.
+/// Formats the reason why a request to a host failed, with advice on what to check.
 fn reason(name: &str, trouble: &Trouble) -> String {
     match trouble {
         Trouble::Unreachable(reason) => format!(
@@ -162,7 +163,8 @@ fn reason(name: &str, trouble: &Trouble) -> String {
     }
 }
 
-/// If this host is in a cluster, its other members get to know the hosts too.
+/// Sends the tokens of newly authenticated hosts to all cluster members, if this host is in a
+/// cluster.
 pub(crate) fn tell_cluster(
     former: &pcs::cluster::known_hosts::KnownHosts,
     authorized: &BTreeMap<String, KnownHost>,
@@ -174,7 +176,7 @@ pub(crate) fn tell_cluster(
     spread(&known, &change)
 }
 
-/// Sends a change of the list to all members of this host's cluster, if it is in one.
+/// Sends a change of the known hosts to all cluster members, if this host is in a cluster.
 fn spread(known: &pcs::cluster::known_hosts::KnownHosts, change: &KnownHostsChange) -> Cli {
     let Ok(bytes) = std::fs::read(hosts::paths().corosync_conf()) else { return Ok(()) };
     let Ok(conf) = corosync_conf::load(&bytes, "corosync.conf") else { return Ok(()) };
@@ -197,7 +199,7 @@ fn spread(known: &pcs::cluster::known_hosts::KnownHosts, change: &KnownHostsChan
     }))
 }
 
-/// Forgets hosts, here and on all members of this host's cluster.
+/// Removes hosts from the known hosts of this host and of all cluster members.
 fn deauth(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--request-timeout"])?;
     let known = hosts::known_hosts()?;
@@ -215,7 +217,7 @@ fn deauth(context: &mut Context, words: &[String]) -> Cli {
     }
     let change =
         KnownHostsChange { known_hosts_add: BTreeMap::new(), known_hosts_remove: names.clone() };
-    // first, since the members are asked with the tokens that are about to go
+    // Update the members first, because the requests need the tokens that are being removed.
     spread(&known, &change)?;
     hosts::remember(BTreeMap::new(), names)
 }

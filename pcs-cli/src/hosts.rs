@@ -1,4 +1,5 @@
-//! What commands about hosts share: where files are, who is known, terminal questions.
+//! Helpers for commands that contact hosts: file paths, known hosts, requests to pcsd and terminal
+//! prompts.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
@@ -15,13 +16,13 @@ pub(crate) use client::hosts::{known_hosts, node_names, paths};
 use crate::context::{Cli, Context, Failure, fail, print_error, reason};
 use client::peers::{RemoteHost, ask_local, block_on};
 
-/// What pcsd of this host needs for anything but starting and stopping.
+/// The timeout for requests to the local pcsd, except for starting and stopping the cluster.
 pub(crate) const LOCAL_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// What a request to another host may take unless the user says otherwise.
+/// The default timeout for a request to another host.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Returns where corosync.conf is.
+/// Returns the path of corosync.conf.
 pub(crate) fn corosync_conf_path(context: &Context) -> PathBuf {
     if let Some(file) = context.arguments.value("--corosync_conf") {
         return file.into();
@@ -30,7 +31,7 @@ pub(crate) fn corosync_conf_path(context: &Context) -> PathBuf {
         .map_or_else(|| paths().corosync_conf(), PathBuf::from)
 }
 
-/// Returns the time a request may take: `--request-timeout`, else the usual.
+/// Returns the value of `--request-timeout`, or the default timeout.
 pub(crate) fn request_timeout(context: &Context) -> Duration {
     let given = context.arguments.value("--request-timeout").and_then(|text| text.parse().ok());
     given.map_or(REQUEST_TIMEOUT, Duration::from_secs)
@@ -56,8 +57,9 @@ pub(crate) fn local_conf(context: &Context) -> Cli<Conf> {
     corosync_conf::load(&bytes, &file).or_else(|error| fail(error.to_string()))
 }
 
-/// Reads the corosync.conf that belongs to the document a command shows. With `-f` alone that is
-/// this host's, as long as there is one.
+/// Reads the corosync.conf that belongs to the command's CIB.
+///
+/// With `-f` but without `--corosync_conf`, returns `None` if this host's file cannot be read.
 pub(crate) fn conf_beside_document(context: &Context) -> Cli<Option<Conf>> {
     match local_conf(context) {
         Ok(conf) => Ok(Some(conf)),
@@ -66,7 +68,7 @@ pub(crate) fn conf_beside_document(context: &Context) -> Cli<Option<Conf>> {
     }
 }
 
-/// Finds hosts in the list; all that are missing are named.
+/// Looks up `names` in the known hosts. The error lists all names that are missing.
 pub(crate) fn peers(known: &KnownHosts, names: &[String]) -> Cli<Vec<RemoteHost>> {
     let find = |name: &String| {
         known
@@ -94,19 +96,19 @@ fn unknown_hosts(names: &[String]) -> String {
     )
 }
 
-/// Tells the pcsd of this host whom to know and whom to forget.
+/// Requests the local pcsd to add and remove known hosts.
 pub(crate) fn remember(add: BTreeMap<String, KnownHost>, remove: Vec<String>) -> Cli {
     let change = KnownHostsChange { known_hosts_add: add, known_hosts_remove: remove };
     let data = json(&change)?;
     local(Request::KnownHostsChange, vec![("data_json", data)], LOCAL_TIMEOUT).map(drop)
 }
 
-/// Writes a value as JSON.
+/// Serializes a value as JSON.
 pub(crate) fn json<T: serde::Serialize>(value: &T) -> Cli<String> {
     serde_json::to_string(value).or_else(|error| fail(error.to_string()))
 }
 
-/// Asks the pcsd of this host.
+/// Sends a request to the local pcsd and returns the response body.
 pub(crate) fn local(
     request: Request,
     fields: client::peers::Fields,
@@ -117,23 +119,24 @@ pub(crate) fn local(
     answer.or_else(|trouble| fail(trouble.text("this host")))
 }
 
-/// Runs something that talks to hosts.
+/// Blocks until a future completes.
 pub(crate) fn run<T>(work: impl Future<Output = T>) -> Cli<T> {
     block_on(work).map_err(Failure::Text)
 }
 
-/// Tells how far things are; progress is for people, so it goes to stderr.
+/// Prints a progress message to stderr.
 pub(crate) fn progress(text: &str) {
     print_error(text);
 }
 
-/// Asks a question on the terminal, or takes a line of the input when there is none.
+/// Reads a line from stdin. On a terminal, prints `prompt` first and disables echo if `secret` is
+/// set.
 pub(crate) fn question(prompt: &str, secret: bool) -> Cli<String> {
     let input = std::io::stdin();
     let terminal = input.is_terminal();
     if terminal {
         let mut stderr = std::io::stderr().lock();
-        // A terminal that cannot be written to shows nothing; the answer counts all the same.
+        // The input is valid even if the prompt cannot be written.
         drop(write!(stderr, "{prompt}: ").and_then(|()| stderr.flush()));
     }
     let former = if secret && terminal { hide_typing() } else { None };
@@ -152,7 +155,7 @@ pub(crate) fn question(prompt: &str, secret: bool) -> Cli<String> {
     }
 }
 
-/// Stops the terminal from showing what is typed; returns how it was.
+/// Disables terminal echo and returns the previous terminal settings.
 fn hide_typing() -> Option<rustix::termios::Termios> {
     let input = std::io::stdin();
     let former = tcgetattr(&input).ok()?;

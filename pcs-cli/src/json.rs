@@ -1,4 +1,4 @@
-//! JSON as the scripts around pcs know it: with a space behind commas and colons.
+//! JSON output in the format of the original pcs, with a space after commas and colons.
 
 use std::io;
 
@@ -48,17 +48,17 @@ fn escape(text: &str) -> String {
 fn write(value: &impl Serialize, formatter: impl Formatter) -> String {
     let mut out = Vec::new();
     let written = value.serialize(&mut Serializer::with_formatter(&mut out, formatter));
-    // our own types have string keys and no failing parts
+    // The serialized types have only string keys and infallible `Serialize` implementations.
     debug_assert!(written.is_ok());
     escape(&String::from_utf8_lossy(&out))
 }
 
-/// Writes a value in one line.
+/// Serializes a value on one line.
 pub(crate) fn line(value: &impl Serialize) -> String {
     write(value, Spaced)
 }
 
-/// Writes a value over several lines.
+/// Serializes a value with indentation.
 pub(crate) fn pretty(value: &impl Serialize) -> String {
     write(value, PrettyFormatter::with_indent(b"  "))
 }

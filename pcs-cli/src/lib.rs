@@ -43,7 +43,7 @@ use arguments::{Arguments, NoArguments};
 pub use capabilities::CAPABILITIES;
 use context::{Cli, Context, Failure};
 
-/// Returns every command with the arguments it takes, as the help has them.
+/// Returns every command with its arguments, as shown in the help.
 pub fn commands() -> impl Iterator<Item = (String, &'static str)> {
     usage::commands().map(|(area, command, arguments, _)| {
         (format!("{area} {command}").trim_end().to_owned(), *arguments)
@@ -78,7 +78,7 @@ pub fn run(argv: &[String]) -> i32 {
     if !context.flush() && code == 0 { 1 } else { code }
 }
 
-/// Returns the version of pcs and pcsd; `full`: with a line of all capabilities.
+/// Returns the version of pcs and pcsd. If `full` is set, adds a line that lists all capabilities.
 pub fn version(full: bool) -> String {
     let mut text = concat!("0.12.3 (systole ", env!("CARGO_PKG_VERSION"), ")\n").to_owned();
     if full {
@@ -88,7 +88,7 @@ pub fn version(full: bool) -> String {
     text
 }
 
-/// A command: its words behind the area are what it gets.
+/// The handler of a top-level command such as `resource`. It receives the remaining arguments.
 type Command = fn(&mut Context, &[String]) -> Cli;
 
 fn dispatch(context: &mut Context) -> Cli {

@@ -1,4 +1,4 @@
-//! `pcs client local-auth`: a user who is not root proves to this host's pcsd to be another one.
+//! `pcs client local-auth`: lets a non-root user authenticate to the local pcsd as another user.
 
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;

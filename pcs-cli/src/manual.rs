@@ -1,4 +1,4 @@
-//! The manual page of pcs, made of the table of usages: `systole install-manual DIRECTORY` writes it.
+//! Generates the pcs man page from the usage table, for `systole install-manual DIRECTORY`.
 
 use crate::usage;
 use crate::usage::{AREAS, GLOBAL};
@@ -11,7 +11,7 @@ const VALUES: [(&str, &str); 4] = [
     ("--request-timeout", "=<seconds>"),
 ];
 
-/// Writes text so that roff takes none of it for a request.
+/// Escapes text for roff.
 pub fn plain(text: &str) -> String {
     let escaped = text.replace('\\', "\\e").replace('-', "\\-").replace('\'', "\\(aq");
     if escaped.starts_with(['.', '\'']) { format!("\\&{escaped}") } else { escaped }

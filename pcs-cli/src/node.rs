@@ -25,7 +25,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 
 const USAGE: Failure = Failure::Usage { area: "node", command: "" };
 
-/// Switches standby or maintenance of nodes on or off.
+/// Turns standby or maintenance mode on or off for nodes.
 pub(crate) fn switch(
     context: &mut Context,
     words: &[String],
@@ -35,7 +35,8 @@ pub(crate) fn switch(
     if context.has("-f") {
         context.supports(&["--all", "--wait", "-f"])?;
     } else {
-        // a file can always be written
+        // `--force` is only accepted on a running cluster, because a change to a file is never
+        // refused.
         context.supports(&["--all", "--force", "--plan", "--wait"])?;
     }
     if context.has("--all") && !words.is_empty() {
@@ -68,7 +69,8 @@ fn attribute(context: &mut Context, words: &[String]) -> Cli {
             let pairs = words::pairs(rest)?;
             let force = context.force();
             let cib = context.configuration()?;
-            // a script tells "was not there" from other troubles by the exit status
+            // Exit status 2 lets scripts distinguish the removal of a missing attribute from other
+            // errors.
             let there = node::attributes(&cib, name);
             let absent = node::all_names(&cib).contains(name)
                 && pairs.iter().any(|(attribute, value)| {
@@ -80,12 +82,12 @@ fn attribute(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Says whether an option is given that means nothing where something is set.
+/// Returns `true` if an option is given that is valid only for showing values.
 fn shows_only(context: &Context) -> bool {
     context.has("--name") || context.has("--output-format")
 }
 
-/// Warns that nothing looks at what resources use and nodes offer.
+/// Warns if the cluster's placement strategy ignores utilization.
 pub(super) fn warn_of_utilization(context: &mut Context) -> Cli {
     context.read(|env| {
         pcs::property::warn_of_utilization(env);

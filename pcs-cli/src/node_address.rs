@@ -1,5 +1,6 @@
-//! Addresses that hosts have of their own. A resource with one of them takes it away when it stops, and the host with
-//! it out of the cluster.
+//! Detects resources that use a node's own IP address.
+//!
+//! Stopping such a resource removes the address and cuts the node off from the cluster.
 
 use std::net::{IpAddr, ToSocketAddrs as _};
 
@@ -10,10 +11,10 @@ use pcs::agent::AgentName;
 use crate::context::{Cli, Context};
 use crate::words::Pairs;
 
-/// Agents that bring an address.
+/// The agents that manage an IP address.
 const AGENTS: [&str; 2] = ["IPaddr2", "IPaddr"];
 
-/// Returns the node that is reached under an address.
+/// Returns the node that has the address `ip`.
 pub(crate) fn owner(cib: &Element, ip: IpAddr) -> Option<String> {
     let is_it = |address: &String| match address.parse::<IpAddr>() {
         Ok(known) => known == ip,
@@ -30,7 +31,7 @@ pub(crate) fn owner(cib: &Element, ip: IpAddr) -> Option<String> {
     member.or_else(|| pcs::remote::addresses(cib).into_iter().find(is_it))
 }
 
-/// Warns when a resource got the address of a node by these parameters.
+/// Warns if `parameters` give an IP address resource the address of a node.
 pub(crate) fn warn_of(context: &mut Context, id: &str, parameters: &Pairs) -> Cli {
     let ip = parameters.iter().find(|(name, _)| name == "ip");
     let Some(ip) = ip.and_then(|(_, ip)| ip.parse().ok()) else { return Ok(()) };

@@ -70,7 +70,8 @@ fn change(context: &mut Context, pairs: &words::Pairs) -> Cli {
     context.change(|env| property::set(env, pairs, force, sbd))
 }
 
-/// Tells what guards this host. Of a file nobody knows, so it is taken for a guarded cluster's.
+/// Returns the SBD mode of this host. With `-f` the mode is unknown, so SBD is assumed to be
+/// enabled.
 fn sbd_here(context: &Context) -> Sbd {
     if context.is_live() && !sbd_service::is_enabled_here() {
         return Sbd::Off;
@@ -118,7 +119,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
         _ if all || !words.is_empty() => {
             let mut options =
                 context.without_cib(|env| Ok(env.agents.options(OptionClass::Cluster)))?;
-            // what another set has is not at its default
+            // Do not show the default of a property that another set defines.
             let elsewhere = |name: &String| {
                 further.iter().flat_map(|set| &set.nvpairs).any(|pair| pair.name == *name)
             };
@@ -131,7 +132,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Shows the set of properties that commands change.
+/// Formats the first property set, which is the one that commands modify.
 pub(crate) fn text(sets: &[SetView]) -> Vec<String> {
     let Some(set) = sets.first() else { return Vec::new() };
     let options: Vec<String> = set.options.iter().map(|(k, v)| format!(" {k}={v}")).collect();
@@ -144,7 +145,8 @@ pub(crate) fn text(sets: &[SetView]) -> Vec<String> {
     lines
 }
 
-/// Shows these properties, or all, with the values of those that are not set.
+/// Formats the properties named in `words`, or all if it is empty. Unset properties show their
+/// defaults.
 fn with_defaults(set: Option<&SetView>, options: &[Parameter], words: &[String]) -> Vec<String> {
     let pairs = set.map(|set| set.nvpairs.as_slice()).unwrap_or_default();
     let unset = options
@@ -166,7 +168,7 @@ fn line(pair: &PairView) -> String {
     format!("  {}", crate::resource::text::shown(&pair.name, &pair.value))
 }
 
-/// Returns the line above a set of properties.
+/// Returns the heading of a property set.
 fn heading(id: &str) -> String {
     format!("Cluster Properties: {id}").trim_end().to_owned()
 }
@@ -248,7 +250,7 @@ fn describe(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// What the web interface of pcs calls some properties.
+/// The display names of properties in the pcs web interface.
 const READABLE_NAMES: [(&str, &str); 13] = [
     ("batch-limit", "Batch Limit"),
     ("cluster-delay", "Cluster Delay"),
@@ -265,7 +267,7 @@ const READABLE_NAMES: [(&str, &str); 13] = [
     ("symmetric-cluster", "Symmetric"),
 ];
 
-/// Prints what properties there are, in the form that the web interface reads.
+/// Prints the property definitions as JSON for the web interface.
 fn definitions(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&[])?;
     if !words.is_empty() {

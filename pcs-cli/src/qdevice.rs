@@ -1,5 +1,5 @@
-//! `pcs qdevice`: the provider of an arbiter on this host, `corosync-qnetd`, which is a program of
-//! its own.
+//! `pcs qdevice`: manages the quorum device server on this host, the external program
+//! `corosync-qnetd`.
 
 use std::io::ErrorKind;
 use std::process::Command;
@@ -46,7 +46,7 @@ fn net(model: &str) -> Cli {
     fail(format!("'{model}' is not a valid model value, use 'net'"))
 }
 
-/// Runs a program of the provider's package and returns what it prints.
+/// Runs an external program and returns its stdout.
 fn provider(program: &str, arguments: &[&str]) -> Cli<String> {
     let line = format!("{program} {}", arguments.join(" "));
     match Command::new(program).args(arguments).output() {
@@ -80,7 +80,7 @@ fn unit(verb: &str) -> Cli {
     Ok(())
 }
 
-/// `pcs qdevice status net [--full] [CLUSTER]`
+/// Runs `pcs qdevice status net [--full] [CLUSTER]`.
 pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--full"])?;
     let (model, cluster) = match words {

@@ -1,4 +1,4 @@
-//! `pcs quorum`: the options of quorum and the arbiter, and what the running cluster makes of them.
+//! `pcs quorum`: quorum options, the quorum device, and recovery from a loss of quorum.
 
 use ::status::live::LiveInfo;
 use pcs::cluster::config;
@@ -15,7 +15,7 @@ fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "quorum", command })
 }
 
-/// `pcs quorum …`
+/// Runs `pcs quorum …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     match words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         None => show(context),
@@ -46,7 +46,7 @@ fn expected_votes(context: &mut Context, words: &[String]) -> Cli {
     let votes: u32 = votes.parse().unwrap_or_default();
     let quorum = context.live()?.info().or_else(|e| fail(e.to_string()))?.membership.quorum;
     let needed = votes / 2 + 1;
-    // fewer than are here would be needed by two sides at once
+    // Expecting fewer votes than are present could make two partitions quorate at once.
     if votes < quorum.total {
         return fail(format!(
             "Unable to set expected votes: the members of this partition have {} votes, fewer cannot \
@@ -64,7 +64,7 @@ fn expected_votes(context: &mut Context, words: &[String]) -> Cli {
     act(context, Kind::ExpectedVotes(ExpectedVotes { votes }), "Unable to set expected votes")
 }
 
-/// Has the running cluster do something about its quorum.
+/// Sends a quorum request to the running cluster. `attempt` is the prefix of the error message.
 fn act(context: &mut Context, kind: Kind, attempt: &str) -> Cli {
     let outcome = context.live()?.act(kind).or_else(|error| fail(error.to_string()))?;
     if outcome.code == model::ExitCode::Ok.code() {
@@ -73,7 +73,8 @@ fn act(context: &mut Context, kind: Kind, attempt: &str) -> Cli {
     fail(format!("{attempt}: {}", outcome.message))
 }
 
-/// `pcs quorum unblock`: an operator has made sure that those who are waited for are off.
+/// Runs `pcs quorum unblock`, which stops waiting for missing nodes once they are fenced or the
+/// user confirms that they are off.
 fn unblock(context: &mut Context) -> Cli {
     context.supports(&["--force", "--yes"])?;
     let info = context.live()?.info().or_else(|error| fail(error.to_string()))?;
@@ -111,17 +112,18 @@ fn unblock(context: &mut Context) -> Cli {
     Ok(())
 }
 
-/// Says why those who are here must not switch off the others, which may go on without them.
+/// Returns the reason to refuse `unblock` if at least half of the voters are missing, because those
+/// may still be running the cluster.
 fn cut_off(info: &LiveInfo) -> Option<String> {
     let is_here = |name: &&String| info.nodes.iter().any(|n| n.name == **name && n.member);
     let voters = &info.log.voters;
     let missing: Vec<&str> =
         voters.iter().filter(|name| !is_here(name)).map(String::as_str).collect();
-    // what is left of a pair asks its operator instead
+    // In a two-node cluster, the surviving node asks the user for confirmation instead.
     if voters.len() <= 2 || missing.len() * 2 < voters.len() {
         return None;
     }
-    // one that was removed from the cluster is lost already
+    // The suggested command omits voters that have already been removed from the cluster.
     let lost = info.nodes.iter().filter(|node| !node.member);
     let lost: Vec<&str> = lost.map(|node| node.name.as_str()).collect();
     Some(format!(
@@ -135,7 +137,7 @@ fn cut_off(info: &LiveInfo) -> Option<String> {
     ))
 }
 
-/// Has the nodes that are waited for fenced; false where that can't be done.
+/// Fences the missing nodes. Returns `false` if there is no fence device or fencing fails.
 fn fence(context: &mut Context, missing: &[&str]) -> Cli<bool> {
     let cib = context.cib()?;
     if !pcs::resource::primitives(&cib).any(pcs::resource::is_stonith) {
@@ -154,7 +156,8 @@ fn fence(context: &mut Context, missing: &[&str]) -> Cli<bool> {
     Ok(true)
 }
 
-/// Says how old the configuration of this node is: the missing ones may have a newer one.
+/// Warns that the missing nodes may have a newer configuration, and shows when the local one last
+/// changed.
 fn say_age(context: &mut Context) -> Cli {
     let cib = context.cib()?;
     if let Some(at) = cib.get("cib-last-written") {
@@ -165,7 +168,8 @@ fn say_age(context: &mut Context) -> Cli {
     Ok(())
 }
 
-/// `pcs quorum recover`: an operator says that the majority is lost for ever.
+/// Runs `pcs quorum recover`, with which the user declares that a majority of nodes is permanently
+/// lost.
 fn recover(context: &mut Context, lost: &[String]) -> Cli {
     context.supports(&["--force", "--yes"])?;
     say_age(context)?;
@@ -185,7 +189,7 @@ fn recover(context: &mut Context, lost: &[String]) -> Cli {
     Ok(())
 }
 
-/// Asks a person at a terminal; a script has to say that it has thought about it.
+/// Prompts for confirmation. Without a terminal, `--yes` or `--force` is required.
 fn confirmed(context: &Context) -> Cli<bool> {
     use std::io::IsTerminal as _;
     if context.force() || context.has("--yes") {
@@ -219,7 +223,7 @@ fn show(context: &mut Context) -> Cli {
     Ok(())
 }
 
-/// Shows what a corosync.conf says of quorum.
+/// Formats the quorum settings of a corosync.conf.
 pub(crate) fn lines(view: &config::ConfigView) -> Vec<String> {
     let mut lines = Vec::new();
     section(&mut lines, "Options", &view.quorum_options, "");
@@ -299,15 +303,15 @@ fn run_device(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Takes the options of every command about the arbiter, and those named besides.
+/// Accepts the options common to all quorum device commands, plus those in `besides`.
 fn device_options(context: &Context, besides: &[&str]) -> Cli {
     let mut options = vec!["--corosync_conf", "--plan", "--request-timeout", "--skip-offline"];
     options.extend(besides);
     context.supports(&options)
 }
 
-/// Refuses a new arbiter in a running cluster: nobody would ask it, and its votes would count as
-/// missing.
+/// Fails unless `--corosync_conf` is given. The cluster never contacts a quorum device, so the
+/// device's votes would always be missing.
 fn file_only(context: &Context) -> Cli {
     if context.has("--corosync_conf") {
         return Ok(());
@@ -318,7 +322,7 @@ fn file_only(context: &Context) -> Cli {
     )
 }
 
-/// Reads `[generic] model [MODEL] [options] [heuristics options]`.
+/// Parses `[generic] model [MODEL] [options] [heuristics options]`.
 fn request(context: &Context, words: &[String], with_model: bool) -> Cli<DeviceRequest> {
     let sections = Sections::split(words, &["model", "heuristics"]);
     for keyword in ["model", "heuristics"] {

@@ -1,4 +1,4 @@
-//! Whatever is typed, and whatever a file holds: an answer, never a panic.
+//! Property tests that check that no command line and no file content causes a panic.
 
 use proptest::prelude::*;
 
@@ -6,17 +6,17 @@ use crate::arguments::{Arguments, FLAGS, VALUED};
 use crate::context::{Context, Failure};
 use crate::usage;
 
-/// Documents to start from: with all kinds of elements, and with nothing.
+/// The initial CIBs: one with every kind of element, and two empty ones.
 const DOCUMENTS: [&str; 3] = [
     r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config><cluster_property_set id="p"><nvpair id="p1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes><node id="1" uname="n1"><instance_attributes id="nodes-1"><nvpair id="nodes-1-standby" name="standby" value="on"/></instance_attributes></node><node id="2" uname="n2"/></nodes><resources><primitive id="A" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="A-monitor" name="monitor" interval="10s"/></operations></primitive><group id="G"><primitive id="B" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="B-m"><nvpair id="B-m-1" name="target-role" value="Stopped"/></meta_attributes></primitive></group><clone id="C-clone"><primitive id="C" class="ocf" provider="pacemaker" type="Stateful"/></clone><bundle id="U"><podman image="i" replicas="2"/><network ip-range-start="10.0.0.1"/><primitive id="D" class="ocf" provider="heartbeat" type="Dummy"/></bundle><primitive id="F" class="stonith" type="fence_x"/></resources><constraints><rsc_location id="l1" rsc="A" node="n1" score="5"/><rsc_location id="l2" rsc="B"><rule id="r1" score="1"><expression id="e1" attribute="x" operation="eq" value="1"/></rule></rsc_location><rsc_order id="o1" first="A" then="G"/><rsc_colocation id="k1"><resource_set id="s1"><resource_ref id="A"/><resource_ref id="C"/></resource_set></rsc_colocation><rsc_ticket id="t1" rsc="A" ticket="T"/></constraints><fencing-topology><fencing-level id="fl1" target="n1" index="1" devices="F"/></fencing-topology><acls><acl_role id="w"><acl_permission id="w1" kind="read" xpath="/cib"/></acl_role><acl_target id="u"><role id="w"/></acl_target></acls><tags><tag id="tag1"><obj_ref id="A"/></tag></tags><alerts><alert id="al" path="/x"><recipient id="al-r" value="v"/></alert></alerts></configuration><status><node_state id="1" uname="n1" crmd="online" join="member" in_ccm="true"><lrm id="1"><lrm_resources><lrm_resource id="A" class="ocf" provider="heartbeat" type="Dummy"><lrm_rsc_op id="A_last_0" operation="start" call-id="3" rc-code="0" op-status="0" interval="0" transition-key="1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state></status></cib>"#,
     r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>"#,
     r#"<cib/>"#,
 ];
 
-/// Areas whose commands would touch this machine, wait, or ask somebody.
+/// Top-level commands that tests must not run, because they change this machine, block or prompt.
 const ELSEWHERE: [&str; 7] = ["host", "client", "pcsd", "booth", "qdevice", "dr", "completion"];
 
-/// Commands of other areas that would.
+/// Subcommands that tests must not run, because they change this machine, block or prompt.
 const COMMANDS_ELSEWHERE: [&[&str]; 10] = [
     &["config", "backup"],
     &["config", "restore"],
@@ -30,8 +30,8 @@ const COMMANDS_ELSEWHERE: [&[&str]; 10] = [
     &["quorum", "unblock"],
 ];
 
-/// What of `pcs cluster` is about the document, or the file of `--corosync_conf`; the rest starts,
-/// stops and destroys.
+/// The subcommands of `pcs cluster` that tests may run. They only touch the CIB or the
+/// `--corosync_conf` file.
 const OF_CLUSTER: [&[&str]; 9] = [
     &["cib-push"],
     &["cib-upgrade"],
@@ -44,7 +44,7 @@ const OF_CLUSTER: [&[&str]; 9] = [
     &["node", "delete-guest"],
 ];
 
-/// Says whether a command may be run by a test on anybody's machine.
+/// Returns `true` if a test can safely run the command on any machine.
 fn is_harmless(words: &[String]) -> bool {
     let Some((area, rest)) = words.split_first() else { return true };
     let starts = |words: &[String], command: &&[&str]| {
@@ -58,11 +58,11 @@ fn is_harmless(words: &[String]) -> bool {
         && !COMMANDS_ELSEWHERE.iter().any(|command| starts(words, command))
 }
 
-/// Options that would do so.
+/// Options that tests must not use, because they affect this machine or block.
 const OPTIONS_ELSEWHERE: [&str; 5] =
     ["--watch", "--agent-validation", "--file", "--booth-conf", "--booth-key"];
 
-/// Words that mean something somewhere.
+/// Words that are meaningful to at least one command.
 const WORDS: [&str; 62] = [
     "A",
     "B",
@@ -147,7 +147,7 @@ fn word() -> impl Strategy<Value = String> {
     ]
 }
 
-/// A line that begins with a command of the table.
+/// Generates a command from the usage table, followed by random arguments.
 fn line() -> impl Strategy<Value = Vec<String>> {
     let rows: Vec<Vec<String>> = usage::commands()
         .map(|row| [row.0].into_iter().chain(row.1.split(' ')))
@@ -161,7 +161,7 @@ fn line() -> impl Strategy<Value = Vec<String>> {
     )
 }
 
-/// Damages a document somewhere: a piece is taken out, doubled, or put elsewhere.
+/// Generates a CIB in which random spans of text are deleted, duplicated or moved.
 fn damaged() -> impl Strategy<Value = String> {
     let cut = (any::<prop::sample::Index>(), 0_usize..60, any::<prop::sample::Index>(), 0_u8..3);
     (proptest::sample::select(&DOCUMENTS[..]), proptest::collection::vec(cut, 0..4)).prop_map(
@@ -183,14 +183,14 @@ fn damaged() -> impl Strategy<Value = String> {
     )
 }
 
-/// Damages values only, so that the document is still one.
+/// Generates a well-formed CIB in which some attribute values are random.
 fn strange() -> impl Strategy<Value = String> {
     let value = prop_oneof![Just(String::new()), Just("-1".to_owned()), "[A-Za-z0-9:%,#. -]{0,9}"];
     let change = (any::<prop::sample::Index>(), value);
     proptest::collection::vec(change, 1..6).prop_map(|changes| {
         let mut parts: Vec<String> = DOCUMENTS[0].split('"').map(str::to_owned).collect();
         for (at, value) in changes {
-            // every second part stands between quotes
+            // The parts with odd indices are the quoted values.
             let at = 1 + 2 * at.index(parts.len() / 2);
             parts[at] = value;
         }
@@ -201,13 +201,14 @@ fn strange() -> impl Strategy<Value = String> {
 /// The result of a command.
 #[derive(Debug, PartialEq, Eq)]
 enum Ending {
-    /// It was not run, because it would leave its files.
+    /// The command was skipped, because it could affect more than the test's files.
     NotRun,
     Refused,
     Done,
 }
 
-/// Runs a line on a file in a directory of its own. The file must stay a document, and a refusal must have a reason.
+/// Runs a command line on a CIB file in a temporary directory. Asserts that the file stays
+/// well-formed and that a failure has a reason.
 fn run(words: &[String], document: &str) -> Ending {
     let mut all: Vec<String> = words.to_vec();
     all.retain(|word| !OPTIONS_ELSEWHERE.iter().any(|option| word.starts_with(option)));
@@ -220,7 +221,8 @@ fn run(words: &[String], document: &str) -> Ending {
     std::fs::write(&file, document).expect("a file");
     let mut arguments = parsed;
     arguments.set("-f", &file.display().to_string());
-    // Commands on the configuration refuse this option; these would read the machine's own file without it.
+    // Without `--corosync_conf`, these commands would read this machine's corosync.conf. Other
+    // commands reject the option.
     if arguments.words.first().is_some_and(|area| ["cluster", "quorum"].contains(&area.as_str())) {
         let conf = directory.path().join("corosync.conf").display().to_string();
         arguments.set("--corosync_conf", &conf);

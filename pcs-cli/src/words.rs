@@ -1,13 +1,13 @@
-//! Words of a command taken apart: `name=value`, sections that begin with a keyword.
+//! Parses command arguments: `name=value` pairs and sections that start with a keyword.
 
 use std::collections::BTreeMap;
 
 use crate::context::{Cli, fail, print_error};
 
-/// Names and values in their order.
+/// An ordered list of names and values.
 pub(crate) type Pairs = Vec<(String, String)>;
 
-/// Reads `name=value` words; a name that comes twice with one value counts once.
+/// Parses `name=value` words. A name may be repeated only with the same value.
 pub(crate) fn pairs(words: &[String]) -> Cli<Pairs> {
     let mut all: Pairs = Vec::new();
     for word in words {
@@ -31,7 +31,7 @@ pub(crate) fn pairs(words: &[String]) -> Cli<Pairs> {
     Ok(all)
 }
 
-/// Refuses options that a command does not have.
+/// Rejects options that are not in `known`.
 pub(crate) fn only_known(options: &Pairs, known: &[&str]) -> Cli {
     let names = options.iter().map(|(name, _)| name);
     let unknown: Vec<&String> = names.filter(|name| !known.contains(&name.as_str())).collect();
@@ -42,16 +42,16 @@ pub(crate) fn only_known(options: &Pairs, known: &[&str]) -> Cli {
     fail(format!("Unknown option{many} {}", pcs::text::quoted(unknown)))
 }
 
-/// Leaves out empty words: a script's "$options" may be empty.
+/// Removes empty words, which a script may pass through an empty `"$options"`.
 pub(crate) fn without_empty(words: &[String]) -> Vec<String> {
     words.iter().filter(|word| !word.is_empty()).cloned().collect()
 }
 
-/// Options that have another name today.
+/// Renamed options, as `(old name, new name)`.
 const RENAMED: [(&str, &str); 1] = [("masters", "promoted-max")];
 
-/// Writes roles and what a failure leads to, typed in any case, and old names of options as they are today, and says
-/// which were old.
+/// Normalizes the case of `role` and `on-fail` values, and replaces deprecated role and option
+/// names with a warning.
 pub(crate) fn modernise(pairs: &mut Pairs) {
     let named = |pairs: &Pairs, name: &str| pairs.iter().any(|(known, _)| known == name);
     for (old, today) in RENAMED {
@@ -78,14 +78,14 @@ pub(crate) fn modernise(pairs: &mut Pairs) {
     }
 }
 
-/// As [`pairs`], for options among which a role or the number of promoted instances may be.
+/// Like [`pairs`], but also replaces deprecated role and option names.
 pub(crate) fn modern_pairs(words: &[String]) -> Cli<Pairs> {
     let mut pairs = pairs(words)?;
     modernise(&mut pairs);
     Ok(pairs)
 }
 
-/// Refuses a word that comes twice.
+/// Rejects duplicate words.
 pub(crate) fn only_once(words: &[String]) -> Cli {
     let twice: Vec<&String> = words
         .iter()
@@ -100,10 +100,10 @@ pub(crate) fn only_once(words: &[String]) -> Cli {
     fail(format!("duplicate argument{many}: {}", pcs::text::quoted(twice)))
 }
 
-/// Words behind keywords.
+/// Command arguments, split into sections at keywords.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sections {
-    /// Words before any keyword.
+    /// The words before the first keyword.
     pub(crate) first: Vec<String>,
     sections: BTreeMap<&'static str, Vec<Vec<String>>>,
     repeated: Option<&'static str>,
@@ -135,12 +135,12 @@ impl Sections {
         sections
     }
 
-    /// Says whether a keyword was there.
+    /// Returns `true` if the keyword is present.
     pub(crate) fn has(&self, keyword: &str) -> bool {
         self.sections.contains_key(keyword)
     }
 
-    /// Fails when a keyword was there again.
+    /// Fails if any keyword occurs more than once.
     pub(crate) fn once(&self) -> Cli {
         match self.repeated {
             Some(keyword) => fail(format!("'{keyword}' cannot be used more than once")),
@@ -148,18 +148,19 @@ impl Sections {
         }
     }
 
-    /// Returns all words behind a keyword, all its occurrences joined.
+    /// Returns the words of all sections with this keyword, concatenated.
     pub(crate) fn flat(&self, keyword: &str) -> Vec<String> {
         self.sections.get(keyword).into_iter().flatten().flatten().cloned().collect()
     }
 
-    /// Returns the words behind each occurrence of a keyword.
+    /// Returns the words of each section with this keyword.
     pub(crate) fn each(&self, keyword: &str) -> Vec<Vec<String>> {
         self.sections.get(keyword).cloned().unwrap_or_default()
     }
 }
 
-/// Reads operations behind each `op`: each is a name and options, `monitor interval=10s timeout=5s`.
+/// Parses the `op` sections. Each operation is a name followed by options, such as
+/// `monitor interval=10s timeout=5s`.
 pub(crate) fn operations(sections: &[Vec<String>]) -> Cli<Vec<Pairs>> {
     let complaint = "When using 'op' you must specify an operation name and at least one option";
     if sections.iter().any(Vec::is_empty) {
@@ -185,7 +186,7 @@ pub(crate) fn operations(sections: &[Vec<String>]) -> Cli<Vec<Pairs>> {
     groups.iter().map(|group| modern_pairs(group)).collect()
 }
 
-/// Reads operations of which one may have no options: such a one changes nothing.
+/// Parses operations, and accepts an operation without options.
 pub(crate) fn loose_operations(words: &[String]) -> Cli<Vec<Pairs>> {
     let mut groups: Vec<Vec<String>> = Vec::new();
     for word in words {

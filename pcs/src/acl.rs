@@ -9,27 +9,25 @@ use crate::message::Message;
 use crate::options::Wanted;
 use crate::report::{Failed, Outcome};
 
-/// A permission as somebody typed it: what, of which kind, where.
+/// An unvalidated permission from the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Permission {
     /// `read`, `write` or `deny`.
     pub kind: String,
     /// `xpath` or `id`.
     pub scope: String,
-    /// The path or the id.
+    /// The XPath expression or the id.
     pub target: String,
 }
 
 const KINDS: [&str; 3] = ["deny", "read", "write"];
 
-/// Whom a role is given.
+/// The kind of ACL subject that a role is assigned to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Holder {
-    /// A user.
     User,
-    /// A group.
     Group,
-    /// A user, else a group.
+    /// A user or, if no such user exists, a group.
     Either,
 }
 
@@ -63,53 +61,46 @@ fn not_found(cib: &Element, id: &str, kind: &str) -> Message {
     }
 }
 
-/// What the lists say.
+/// The ACL configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct AclView {
-    /// Whether they hold.
+    /// `true` if the `enable-acl` property is set.
     pub enabled: bool,
-    /// Who has which roles.
     pub users: Vec<HolderView>,
-    /// The same for groups.
     pub groups: Vec<HolderView>,
-    /// What the roles allow.
     pub roles: Vec<RoleView>,
 }
 
-/// Who has roles.
+/// A user or group and its roles.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct HolderView {
     /// The name of the user or group.
     pub id: String,
-    /// The ids of roles.
+    /// The ids of the assigned roles.
     pub roles: Vec<String>,
 }
 
-/// A role.
+/// An ACL role.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct RoleView {
-    /// Its id.
     pub id: String,
-    /// What it is for.
     pub description: Option<String>,
-    /// What it allows and denies.
     pub permissions: Vec<PermissionView>,
 }
 
-/// A permission.
+/// An ACL permission.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PermissionView {
-    /// Its id.
     pub id: String,
     /// `read`, `write` or `deny`.
     pub kind: String,
     /// `xpath`, `id` or `object-type`.
     pub scope: String,
-    /// The path, the id or the element's name.
+    /// The XPath expression, id or element name, depending on `scope`.
     pub target: String,
 }
 
-/// Reads the lists.
+/// Reads the ACL configuration from the CIB.
 pub fn view(cib: &Element) -> AclView {
     let id = |e: &Element| e.id().unwrap_or_default().to_owned();
     let holders = |name| {
@@ -144,7 +135,7 @@ pub fn view(cib: &Element) -> AclView {
     }
 }
 
-/// Fails with the ids of permissions that are not there: they are told before anything else is judged.
+/// Fails if a permission refers to an id that does not exist.
 fn check_targets(env: &mut Environment<'_>, permissions: &[Permission]) -> Outcome {
     for permission in permissions.iter().filter(|permission| permission.scope == "id") {
         if !ids::exists(&env.cib, &permission.target) {
@@ -185,10 +176,7 @@ fn build_permission(
         .with(key, permission.target.as_str())
 }
 
-/// Makes a role.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Creates a role.
 pub fn create_role(
     env: &mut Environment<'_>,
     id: &str,
@@ -211,11 +199,8 @@ pub fn create_role(
     Ok(())
 }
 
-/// Deletes a role and takes it from everybody; with `with_empty_holders` those who have no other
-/// go too.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Deletes a role and unassigns it from all users and groups. With `with_empty_holders`, also
+/// deletes those left without a role.
 pub fn delete_role(env: &mut Environment<'_>, id: &str, with_empty_holders: bool) -> Outcome {
     if find(&env.cib, "acl_role", id).is_none() {
         return Err(Failed::because(not_found(&env.cib, id, "ACL role")));
@@ -253,10 +238,7 @@ fn find_holder(env: &Environment<'_>, who: &str, holder: Holder) -> Outcome<&'st
     Err(Failed::because(not_found(&env.cib, who, holder.kind())))
 }
 
-/// Gives somebody a role.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Assigns a role to a user or group.
 pub fn assign(env: &mut Environment<'_>, role: &str, who: &str, holder: Holder) -> Outcome {
     let name = find_holder(env, who, holder)?;
     if find(&env.cib, "acl_role", role).is_none() {
@@ -276,10 +258,7 @@ pub fn assign(env: &mut Environment<'_>, role: &str, who: &str, holder: Holder) 
     Ok(())
 }
 
-/// Takes a role from somebody.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Unassigns a role from a user or group.
 pub fn unassign(
     env: &mut Environment<'_>,
     role: &str,
@@ -303,10 +282,7 @@ pub fn unassign(
     Ok(())
 }
 
-/// Makes a user or a group with roles.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Creates a user or group with the given roles.
 pub fn create_holder(
     env: &mut Environment<'_>,
     who: &str,
@@ -347,10 +323,7 @@ pub fn create_holder(
     Ok(())
 }
 
-/// Deletes a user or a group.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Deletes a user or group.
 pub fn delete_holder(env: &mut Environment<'_>, who: &str, holder: Holder) -> Outcome {
     let name = holder.element();
     if find(&env.cib, name, who).is_none() {
@@ -360,10 +333,7 @@ pub fn delete_holder(env: &mut Environment<'_>, who: &str, holder: Holder) -> Ou
     Ok(())
 }
 
-/// Adds permissions to a role, which is made when it is missing.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Adds permissions to a role, creating the role if it does not exist.
 pub fn add_permissions(
     env: &mut Environment<'_>,
     role: &str,
@@ -396,9 +366,6 @@ pub fn add_permissions(
 }
 
 /// Deletes a permission.
-///
-/// # Errors
-/// The reports or the error say why.
 pub fn delete_permission(env: &mut Environment<'_>, id: &str) -> Outcome {
     let is_it = |e: &Element| e.name() == "acl_permission" && e.id() == Some(id);
     if !acls(&env.cib).flat_map(Element::children).any(is_it) {

@@ -1,4 +1,4 @@
-//! Names of agents: `ocf:heartbeat:IPaddr2`, `systemd:httpd`, `stonith:fence_ipmilan`.
+//! Agent names, such as `ocf:heartbeat:IPaddr2`, `systemd:httpd` and `stonith:fence_ipmilan`.
 
 use std::fmt;
 
@@ -7,34 +7,34 @@ use crate::message::Message;
 use crate::metadata::{AgentMetadata, NoMetadata};
 use crate::report::{Failed, Outcome};
 
-/// The standards that an agent of a new resource may have.
+/// The agent standards allowed for a new resource.
 const STANDARDS: [&str; 6] = ["ocf", "lsb", "heartbeat", "stonith", "service", "systemd"];
 
 /// The full name of an agent.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 pub struct AgentName {
-    /// `ocf`, `lsb`, `systemd`, `service`, `stonith` …
+    /// The standard, such as `ocf`, `lsb`, `systemd`, `service` or `stonith`.
     pub standard: String,
     /// The provider, for `ocf` only.
     pub provider: Option<String>,
-    /// The agent's own name.
+    /// The agent type, such as `IPaddr2`.
     #[serde(rename = "type")]
     pub kind: String,
 }
 
 impl AgentName {
-    /// Makes the name of a fence agent.
+    /// Creates the name of a fence agent.
     pub fn stonith(kind: &str) -> Self {
         Self { standard: "stonith".into(), provider: None, kind: kind.into() }
     }
 
-    /// Takes a full name apart; none when it is not one.
+    /// Parses a full agent name. Returns `None` if it is malformed.
     pub fn parse(text: &str) -> Option<Self> {
         let parts: Vec<&str> = text.split(':').collect();
         let (standard, provider, kind) = match *parts.as_slice() {
             ["ocf", provider, kind] => ("ocf", Some(provider), kind),
             ["ocf", _] => return None,
-            // instances of systemd units have a colon of their own
+            // The instance name of a systemd unit may contain colons.
             [standard @ ("systemd" | "service"), name, ..]
                 if parts.len() > 2 && name.contains('@') =>
             {
@@ -51,7 +51,7 @@ impl AgentName {
         })
     }
 
-    /// Reads the name off a primitive.
+    /// Returns the agent name of a primitive.
     pub fn of(primitive: &cib::Element) -> Self {
         Self {
             standard: primitive.get("class").unwrap_or_default().into(),
@@ -60,12 +60,12 @@ impl AgentName {
         }
     }
 
-    /// Says whether this is a fence agent.
+    /// Returns `true` if this is a fence agent.
     pub fn is_stonith(&self) -> bool {
         self.standard == "stonith"
     }
 
-    /// Says whether this is the connection to a remote node.
+    /// Returns `true` if this is `ocf:pacemaker:remote`.
     pub fn is_remote(&self) -> bool {
         self.standard == "ocf"
             && self.provider.as_deref() == Some("pacemaker")
@@ -84,10 +84,11 @@ impl fmt::Display for AgentName {
 }
 
 impl Environment<'_> {
-    /// Finds the agent somebody means; a short name must fit exactly one.
+    /// Resolves a full or short agent name.
     ///
     /// # Errors
-    /// No agent, or several.
+    /// Returns an error if a full name is invalid, or if a short name does not match exactly one
+    /// agent.
     pub fn find_agent(&mut self, text: &str) -> Outcome<AgentName> {
         if text.contains(':') {
             let name = AgentName::parse(text);
@@ -140,7 +141,7 @@ impl Environment<'_> {
         }
     }
 
-    /// Names the installed OCF agents whose name is nearly this one.
+    /// Returns the installed OCF agents whose type is similar to `text`.
     fn near_agents(&self, text: &str) -> Vec<String> {
         let mut all = Vec::new();
         for provider in self.agents.providers() {
@@ -161,7 +162,7 @@ impl Environment<'_> {
         Message::UnableToGetAgentMetadata { agent, reason, near }
     }
 
-    /// Gets an agent's metadata; an agent without any is an error.
+    /// Loads an agent's metadata. On failure, reports an error and returns `None`.
     pub fn load_agent_strictly(&mut self, name: &AgentName) -> Option<AgentMetadata> {
         match self.agents.metadata(name) {
             Ok(metadata) => Some(metadata),
@@ -173,8 +174,8 @@ impl Environment<'_> {
         }
     }
 
-    /// Gets an agent's metadata; an agent without any is an error that `--force` overrides, and
-    /// then everything is allowed.
+    /// Loads an agent's metadata. On failure, reports an error that `force` turns into a warning,
+    /// and returns `None`.
     pub fn load_agent(&mut self, name: &AgentName, force: bool) -> Option<AgentMetadata> {
         match self.agents.metadata(name) {
             Ok(metadata) => Some(metadata),

@@ -1,4 +1,4 @@
-//! Alerts: programs that are told what happens.
+//! Alerts: programs that the cluster notifies of events.
 
 use cib::Element;
 use model::mail::{MailAddress, SMTP_SECURITY, is_domain};
@@ -10,56 +10,44 @@ use crate::message::Message;
 use crate::nvset::{self, Pairs, SetView};
 use crate::report::{Failed, Outcome};
 
-/// An alert.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Alert {
-    /// Its id.
     pub id: String,
-    /// The program.
+    /// The path of the alert agent.
     pub path: String,
-    /// What somebody wrote about it.
     pub description: Option<String>,
-    /// Who is told.
     pub recipients: Vec<Recipient>,
-    /// What about.
+    /// The event filter, if any.
     pub select: Option<Select>,
-    /// Its meta attributes.
     pub meta_attributes: Vec<SetView>,
-    /// Its parameters.
     pub instance_attributes: Vec<SetView>,
 }
 
-/// Who is told.
+/// A recipient of an alert.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Recipient {
-    /// The recipient's id.
     pub id: String,
-    /// What the program gets as recipient.
+    /// The address that is passed to the alert agent.
     pub value: String,
-    /// What somebody wrote about it.
     pub description: Option<String>,
-    /// Meta attributes.
     pub meta_attributes: Vec<SetView>,
-    /// Parameters.
     pub instance_attributes: Vec<SetView>,
 }
 
-/// What an alert is about.
+/// The kinds of events that trigger an alert.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Select {
-    /// Nodes that come and go.
+    /// `true` to alert when nodes join or leave.
     pub nodes: bool,
-    /// Fencing.
     pub fencing: bool,
-    /// Resources.
     pub resources: bool,
-    /// Attributes.
+    /// `true` to alert when node attributes change.
     pub attributes: bool,
-    /// Which of them.
+    /// The names of the selected node attributes.
     pub attributes_select: Vec<String>,
 }
 
-/// Returns the alerts of a document.
+/// Returns the alerts in the CIB.
 pub fn alerts(cib: &Element) -> Vec<Alert> {
     let owned = |e: &Element, key: &str| e.get(key).map(str::to_owned);
     cib.at(&["configuration", "alerts"])
@@ -97,14 +85,13 @@ pub fn alerts(cib: &Element) -> Vec<Alert> {
         .collect()
 }
 
-/// What is said of an alert or a recipient.
+/// The settings for creating or updating an alert or a recipient.
 #[derive(Clone, Debug, Default)]
 pub struct Values {
-    /// `id`, `path` or `value`, `description`.
+    /// The options `id`, `description`, and either `path` or `value`.
     pub options: Pairs,
-    /// Parameters.
+    /// The instance attributes.
     pub parameters: Pairs,
-    /// Meta attributes.
     pub meta: Pairs,
 }
 
@@ -114,7 +101,7 @@ impl Values {
     }
 }
 
-/// Builds the sets of a new element; an empty value is none.
+/// Adds the attribute sets to a new element, omitting empty values.
 fn push_sets(element: &mut Element, id: &str, values: &Values) {
     for (kind, pairs) in [
         ("meta_attributes", &nvset::sorted(&values.meta)),
@@ -127,12 +114,12 @@ fn push_sets(element: &mut Element, id: &str, values: &Values) {
     }
 }
 
-/// Changes the attributes and sets of an element.
+/// Updates an alert or a recipient. `main` is its required attribute, `path` or `value`.
 fn change(env: &mut Environment<'_>, id: &str, values: &Values, main: &str) {
     if let Some(element) = env.cib.find_id_mut(id) {
         for name in [main, "description"] {
             match nvset::get(&values.options, name) {
-                // what it is about can't be taken away
+                // The required attribute cannot be removed.
                 Some("") if name == main => {}
                 Some("") => drop(element.unset(name)),
                 Some(value) => element.set(name, value),
@@ -144,14 +131,14 @@ fn change(env: &mut Environment<'_>, id: &str, values: &Values, main: &str) {
     nvset::update(&mut env.cib, id, "instance_attributes", &nvset::sorted(&values.parameters));
 }
 
-/// Refuses a recipient and options with which the built-in alert at `path` could never send anything.
+/// Validates the recipient and options if `path` is a built-in alert agent.
 fn check_built_in(env: &mut Environment<'_>, path: &str, recipient: Option<&str>, options: &Pairs) {
     let recipient = recipient.map(|value| ("value", value, recipient_error(path, value)));
     let options = options
         .iter()
         .map(|(name, value)| (name.as_str(), value.as_str(), option_error(path, name, value)));
     for (option, value, error) in recipient.into_iter().chain(options) {
-        // an empty value removes an option
+        // An empty value removes the option, so it is not validated.
         if let Some(reason) = error.filter(|_| !value.is_empty()) {
             env.error(Message::AlertValueInvalid { option: option.to_owned(), reason });
         }
@@ -167,7 +154,7 @@ fn recipient_error(path: &str, value: &str) -> Option<String> {
                     && !rest.is_empty()
                     && !rest.contains(char::is_whitespace)
             });
-            // without the value, which can hold a key
+            // The message omits the URL, which may contain a secret.
             (!is_url).then(|| "a webhook needs a URL like https://example.org/hook".to_owned())
         }
         _ => None,
@@ -193,7 +180,7 @@ fn path_of(cib: &Element, alert: &str) -> String {
     find(cib, alert, "alert").and_then(|alert| alert.get("path")).unwrap_or_default().to_owned()
 }
 
-/// Returns the recipients of an alert (`None` for the alert itself), each with its options.
+/// Returns `(None, options)` for the alert itself, and `(Some(value), options)` for each recipient.
 fn stored_values(cib: &Element, alert: &str) -> Vec<(Option<String>, Pairs)> {
     let Some(alert) = find(cib, alert, "alert") else { return Vec::new() };
     let values = |owner: &Element| {
@@ -205,10 +192,7 @@ fn stored_values(cib: &Element, alert: &str) -> Vec<(Option<String>, Pairs)> {
     std::iter::once(alert).chain(alert.children_named("recipient")).map(values).collect()
 }
 
-/// Makes an alert.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Creates an alert.
 pub fn create(env: &mut Environment<'_>, values: &Values) -> Outcome {
     let path = values.get("path").map(str::to_owned);
     if path.is_none() {
@@ -248,17 +232,14 @@ fn missing(env: &Environment<'_>, id: &str, name: &str, kind: &str) -> Option<Me
     })
 }
 
-/// Changes an alert.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Updates an alert.
 pub fn update(env: &mut Environment<'_>, id: &str, values: &Values) -> Outcome {
     if let Some(message) = missing(env, id, "alert", "alert") {
         return Err(Failed::because(message));
     }
     change(env, id, values, "path");
     let path = path_of(&env.cib, id);
-    // a new path gives all stored values a new meaning
+    // If the agent changes, all stored values must be valid for the new agent.
     let changed = match values.get("path") {
         Some(_) => stored_values(&env.cib, id),
         None => vec![(None, values.parameters.clone())],
@@ -270,9 +251,6 @@ pub fn update(env: &mut Environment<'_>, id: &str, values: &Values) -> Outcome {
 }
 
 /// Removes alerts.
-///
-/// # Errors
-/// The reports or the error say why.
 pub fn remove(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     remove_named(env, ids, "alert", "alert")
 }
@@ -308,9 +286,6 @@ fn check_value(env: &mut Environment<'_>, alert: &str, value: &str, besides: &st
 }
 
 /// Adds a recipient to an alert.
-///
-/// # Errors
-/// The reports or the error say why.
 pub fn add_recipient(
     env: &mut Environment<'_>,
     alert: &str,
@@ -346,10 +321,7 @@ pub fn add_recipient(
     Ok(())
 }
 
-/// Changes a recipient.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Updates a recipient.
 pub fn update_recipient(
     env: &mut Environment<'_>,
     id: &str,
@@ -379,9 +351,6 @@ pub fn update_recipient(
 }
 
 /// Removes recipients.
-///
-/// # Errors
-/// The reports or the error say why.
 pub fn remove_recipients(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     remove_named(env, ids, "recipient", "alert recipient")
 }

@@ -1,4 +1,5 @@
-//! booth, the manager of tickets between clusters: its configuration, and the resources that run it.
+//! The configuration file and cluster resources of booth, the ticket manager for multi-site
+//! clusters.
 
 use cib::Element;
 use serde::Serialize;
@@ -12,7 +13,7 @@ use crate::resource::create::{self, Target};
 use crate::resource::group::Place;
 use crate::text::{plural, quoted};
 
-/// Options of a ticket.
+/// The valid options of a ticket.
 const TICKET_OPTIONS: [&str; 9] = [
     "acquire-after",
     "attr-prereq",
@@ -25,7 +26,7 @@ const TICKET_OPTIONS: [&str; 9] = [
     "weights",
 ];
 
-/// Options of the whole configuration, which can't stand below a ticket.
+/// The global options, which are not allowed in a ticket.
 const GLOBAL_OPTIONS: [&str; 9] = [
     "arbitrator",
     "authfile",
@@ -38,13 +39,14 @@ const GLOBAL_OPTIONS: [&str; 9] = [
     "ticket",
 ];
 
-/// The option that some builds of booth want before they read the key, and others do not know.
+/// The option that some builds of booth require in order to use the key file. Other builds do not
+/// recognize it.
 const ENABLE_AUTHFILE: &str = "enable-authfile";
 
-/// A longer name does not fit into booth's messages.
+/// The maximum length of a ticket name in booth's protocol.
 const TICKET_NAME_MAX: usize = 63;
 
-/// What there is to say about booth.
+/// Error and warning messages about booth.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "code", content = "payload", rename_all = "SCREAMING_SNAKE_CASE")]
 #[allow(missing_docs, reason = "each text says what its message and fields are")]
@@ -87,7 +89,7 @@ impl From<BoothMessage> for Message {
     }
 }
 
-/// Says whether this may name a configuration: it becomes part of a file's name.
+/// Returns `true` if `name` is a valid instance name. The name must be safe to use in a file name.
 pub fn is_instance_name(name: &str) -> bool {
     let good = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     !name.is_empty() && !name.starts_with('.') && name.chars().all(good)
@@ -96,18 +98,17 @@ pub fn is_instance_name(name: &str) -> bool {
 /// A ticket and its options.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Ticket {
-    /// Its name.
     pub name: String,
-    /// In the file's order.
+    /// The options, in file order.
     pub options: Pairs,
 }
 
-/// A configuration; comments are not kept.
+/// A parsed booth configuration file. Comments are not preserved.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Config {
-    /// What holds for all: addresses, the key's file.
+    /// The global options, such as the peer addresses and the key file.
     pub global: Pairs,
-    /// In the file's order.
+    /// The tickets, in file order.
     pub tickets: Vec<Ticket>,
 }
 
@@ -117,10 +118,10 @@ fn unquoted(value: &str) -> &str {
 }
 
 impl Config {
-    /// Reads a file.
+    /// Parses a configuration file.
     ///
     /// # Errors
-    /// A line is none of a configuration.
+    /// Returns an error if a line is neither `name = value` nor a comment.
     pub fn parse(text: &str) -> Result<Self, BoothMessage> {
         let mut config = Self::default();
         for (number, line) in text.lines().enumerate() {
@@ -146,7 +147,7 @@ impl Config {
         Ok(config)
     }
 
-    /// Writes the file.
+    /// Formats the configuration as file contents.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         for (name, value) in &self.global {
@@ -161,10 +162,10 @@ impl Config {
         text
     }
 
-    /// Makes a configuration of these peers.
+    /// Creates a configuration for the given peers.
     ///
     /// # Errors
-    /// The reports say what is wrong with them.
+    /// Returns an error for fewer than two sites, an even number of peers, or duplicate addresses.
     pub fn new(
         sites: &[String],
         arbitrators: &[String],
@@ -193,9 +194,6 @@ impl Config {
     }
 
     /// Adds a ticket.
-    ///
-    /// # Errors
-    /// The reports say what is wrong with it.
     pub fn add_ticket(
         &mut self,
         name: &str,
@@ -240,7 +238,7 @@ impl Config {
         Ok(())
     }
 
-    /// Says whether booth is told to read the key, for the builds that want to be told.
+    /// Sets or removes the `enable-authfile` option.
     pub fn enable_authfile(&mut self, enable: bool) {
         self.global.retain(|(name, _)| name != ENABLE_AUTHFILE);
         if enable {
@@ -248,10 +246,10 @@ impl Config {
         }
     }
 
-    /// Takes a ticket away.
+    /// Removes a ticket.
     ///
     /// # Errors
-    /// There is none of this name.
+    /// Returns an error if the ticket does not exist.
     pub fn remove_ticket(&mut self, name: &str, reports: &mut Vec<Report>) -> Outcome {
         let before = self.tickets.len();
         self.tickets.retain(|ticket| ticket.name != name);
@@ -270,7 +268,7 @@ fn checked(reports: &[Report]) -> Outcome {
     Ok(())
 }
 
-/// Returns the services of booth in a document that use a configuration.
+/// Returns the `booth-site` resources that use the configuration file `config`.
 fn services<'a>(cib: &'a Element, config: &'a str) -> impl Iterator<Item = &'a Element> {
     cib.at(&["configuration", "resources"])
         .into_iter()
@@ -279,7 +277,7 @@ fn services<'a>(cib: &'a Element, config: &'a str) -> impl Iterator<Item = &'a E
         .filter(move |e| crate::nvset::value(e, "instance_attributes", "config") == Some(config))
 }
 
-/// Returns the address that the service of a configuration listens on.
+/// Returns the IP address that is grouped with the booth resource for `config`.
 pub fn address(cib: &Element, config: &str) -> Option<String> {
     let service = services(cib, config).next()?.id()?;
     let group = cib
@@ -293,10 +291,10 @@ pub fn address(cib: &Element, config: &str) -> Option<String> {
         .map(str::to_owned)
 }
 
-/// Makes the cluster run booth on an address.
+/// Creates a group with an IP address and a booth resource.
 ///
 /// # Errors
-/// It does already, or an agent is missing.
+/// Returns an error if the booth resource already exists or an agent is missing.
 pub fn create(
     env: &mut Environment<'_>,
     name: &str,
@@ -327,10 +325,10 @@ pub fn create(
     Ok(())
 }
 
-/// Returns the ids of the resources that run booth: the service, and an address beside it in a group.
+/// Returns the ids of the booth resource and of the IP address in its group.
 ///
 /// # Errors
-/// There is none, or several and no force.
+/// Returns an error if there is no booth resource, or if there are several and `force` is not set.
 pub fn resources(
     env: &mut Environment<'_>,
     name: &str,
@@ -357,7 +355,7 @@ pub fn resources(
             members.iter().filter(|e| is_address(e)),
         );
         let addresses: Vec<&&Element> = addresses.collect();
-        // an address that serves others too is theirs
+        // Keep the address if other resources in the group may use it.
         if services == 1 && addresses.len() == 1 && members.len() == 2 {
             ids.extend(addresses[0].id().map(str::to_owned));
         }
@@ -365,10 +363,10 @@ pub fn resources(
     Ok(ids)
 }
 
-/// Takes the resources that run booth away.
+/// Removes the resources that run booth.
 ///
 /// # Errors
-/// As [`resources`].
+/// Fails in the same cases as [`resources`].
 pub fn remove(env: &mut Environment<'_>, name: &str, config: &str, force: bool) -> Outcome {
     let ids = resources(env, name, config, force)?;
     let removal = Removal::plan(&env.cib, &ids);

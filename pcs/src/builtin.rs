@@ -1,8 +1,8 @@
-//! Options of the cluster itself: what it understands, for commands that check or describe them.
+//! Metadata of the built-in cluster properties, resource meta attributes and fence device options.
 
 use crate::metadata::{OptionClass, Parameter};
 
-/// `(name, type, default, choices, expert, description)`; choices are separated by `|`.
+/// `(name, type, default, choices, advanced, description)`. The choices are separated by `|`.
 type Row = (&'static str, &'static str, &'static str, &'static str, bool, &'static str);
 
 const CLUSTER: &[Row] = &[
@@ -406,7 +406,7 @@ const FENCING: &[Row] = &[
 /// Options that only the cluster sets.
 const GENERATED: [&str; 3] = ["cluster-infrastructure", "dc-version", "have-watchdog"];
 
-/// Actions of fence devices each of which can be told apart from its name.
+/// The fence actions that have their own `pcmk_<action>_*` options.
 const FENCE_ACTIONS: [&str; 6] = ["reboot", "off", "on", "list", "monitor", "status"];
 
 fn parameter(row: &Row) -> Parameter {

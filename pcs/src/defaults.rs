@@ -1,4 +1,4 @@
-//! Defaults of resources and of operations: option sets, with or without a rule.
+//! Resource defaults and operation defaults.
 
 use cib::Element;
 use model::calendar::Moment;
@@ -13,17 +13,15 @@ use crate::report::{Failed, Outcome};
 use crate::rule::{self, Expression, RuleView};
 use crate::schema;
 
-/// What defaults are for.
+/// The choice between resource defaults and operation defaults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// For resources.
     Resources,
-    /// For operations.
     Operations,
 }
 
 impl Kind {
-    /// Returns the section of the document.
+    /// Returns the name of the CIB section.
     pub fn section(self) -> &'static str {
         match self {
             Self::Resources => "rsc_defaults",
@@ -31,7 +29,7 @@ impl Kind {
         }
     }
 
-    /// Returns the words of the command.
+    /// Returns the pcs command that manages these defaults.
     pub fn command(self) -> &'static str {
         match self {
             Self::Resources => "resource defaults",
@@ -40,17 +38,15 @@ impl Kind {
     }
 }
 
-/// All sets.
+/// The attribute sets of a defaults section.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Defaults {
-    /// Sets of instance attributes.
     pub instance_attributes: Vec<SetView>,
-    /// Sets of meta attributes.
     pub meta_attributes: Vec<SetView>,
 }
 
 impl Defaults {
-    /// Reads the sets of a document.
+    /// Reads the resource or operation defaults from the CIB.
     pub fn of(cib: &Element, kind: Kind) -> Self {
         let Some(section) = cib.at(&["configuration", kind.section()]) else {
             return Self::default();
@@ -63,14 +59,14 @@ impl Defaults {
 }
 
 impl Defaults {
-    /// Notes which rules are in effect.
+    /// Evaluates whether each rule is in effect at `now`.
     pub fn evaluate(&mut self, now: Moment) {
         for rule in self.sets().flatten().filter_map(|set| set.rule.as_mut()) {
             rule.evaluate(now);
         }
     }
 
-    /// Leaves out sets whose rules have had their time.
+    /// Removes the sets whose rules have expired.
     pub fn without_expired(&mut self) {
         for sets in self.sets() {
             sets.retain(|set| !set.rule.as_ref().is_some_and(RuleView::is_expired));
@@ -82,10 +78,10 @@ impl Defaults {
     }
 }
 
-/// Sets values in the only set there is, which is made when there is none.
+/// Updates the only set of defaults, creating it if necessary.
 ///
 /// # Errors
-/// The reports or the error say why.
+/// Returns an error if there are several sets.
 pub fn update(env: &mut Environment<'_>, kind: Kind, pairs: &Pairs) -> Outcome {
     if pairs.is_empty() {
         return Ok(());
@@ -116,23 +112,19 @@ pub fn update(env: &mut Environment<'_>, kind: Kind, pairs: &Pairs) -> Outcome {
     Ok(())
 }
 
-/// A new set.
+/// The settings of a new set of defaults.
 #[derive(Clone, Debug, Default)]
 pub struct NewSet {
-    /// Its id, if it is given.
+    /// The id of the set, or `None` to generate one.
     pub id: Option<String>,
-    /// Other attributes of the set.
+    /// Other attributes of the set, such as `score`.
     pub options: Pairs,
-    /// Meta attributes.
     pub meta: Pairs,
-    /// When it holds.
+    /// The rule expression that limits where and when the set applies.
     pub rule: Option<String>,
 }
 
-/// Makes a set.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Creates a set of defaults.
 pub fn create(env: &mut Environment<'_>, kind: Kind, new: &NewSet, force: bool) -> Outcome {
     if new.rule.is_some() {
         env.require_schema(schema::OF_RULES);
@@ -175,7 +167,7 @@ pub fn create(env: &mut Environment<'_>, kind: Kind, new: &NewSet, force: bool) 
     Ok(())
 }
 
-/// Parses a rule and checks that it says only what it may here.
+/// Parses a rule, and reports expressions that are not allowed in this kind of defaults.
 fn parse_rule(env: &mut Environment<'_>, text: &str, kind: Kind) -> Option<Expression> {
     let expression = env.parse_rule(text)?;
     let all = expression.walk();
@@ -197,7 +189,8 @@ fn parse_rule(env: &mut Environment<'_>, text: &str, kind: Kind) -> Option<Expre
     Some(expression)
 }
 
-/// Meta attributes can be checked only when it is known what they are for.
+/// Warns about unknown meta attributes if `rule` limits the set to primitives. Otherwise warns that
+/// they are not validated.
 fn warn_meta(env: &mut Environment<'_>, meta: &Pairs, rule: Option<&Expression>) {
     if meta.is_empty() {
         return;
@@ -235,10 +228,7 @@ fn missing_sets(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcom
     env.checked()
 }
 
-/// Deletes sets.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Deletes sets of defaults.
 pub fn delete(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcome {
     missing_sets(env, kind, ids)?;
     env.section(kind.section())
@@ -246,10 +236,7 @@ pub fn delete(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcome 
     Ok(())
 }
 
-/// Changes values of a set.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Updates the values in a set of defaults.
 pub fn update_set(env: &mut Environment<'_>, kind: Kind, id: &str, meta: &Pairs) -> Outcome {
     missing_sets(env, kind, &[id.to_owned()])?;
     if kind == Kind::Resources {

@@ -1,4 +1,4 @@
-//! What people write about an element of the configuration.
+//! The `description` attribute of CIB elements.
 
 use cib::Element;
 
@@ -7,7 +7,7 @@ use crate::message::Message;
 use crate::removal;
 use crate::report::{Failed, Outcome};
 
-/// What can have a description, as messages list it.
+/// The kinds of elements that can have a description, as named in messages.
 const DESCRIBED: [&str; 9] = [
     "ACL permission",
     "ACL role",
@@ -20,7 +20,7 @@ const DESCRIBED: [&str; 9] = [
     "resource",
 ];
 
-/// Returns what an element is called in messages.
+/// Returns the name of an element's kind for messages.
 fn kind(element: &Element) -> String {
     match element.name() {
         "acl_group" => "ACL group".to_owned(),
@@ -32,18 +32,18 @@ fn kind(element: &Element) -> String {
     }
 }
 
-/// Returns the description of an element; none where it has none.
+/// Returns the description of an element, if it has one.
 ///
 /// # Errors
-/// There is no such element, or it can't have one.
+/// Returns an error if the element does not exist or cannot have a description.
 pub fn get(env: &mut Environment<'_>, id: &str) -> Outcome<Option<String>> {
     find(env, id).map(|element| element.get("description").map(str::to_owned))
 }
 
-/// Writes a description into an element, or takes it away when it is empty.
+/// Sets the description of an element. Empty text removes it.
 ///
 /// # Errors
-/// There is no such element, or it can't have one.
+/// Returns an error if the element does not exist or cannot have a description.
 pub fn set(env: &mut Environment<'_>, id: &str, text: &str) -> Outcome {
     let element = find(env, id)?;
     if text.is_empty() {

@@ -1,8 +1,7 @@
-//! The configuration as a file: exported, and applied until the cluster's is the same.
+//! Exports the configuration to a file and applies such a desired-state file.
 //!
-//! A desired file has the sections of the configuration. A section that it does not name is left
-//! alone; one that it names becomes as it says, whatever was there. What the cluster itself keeps
-//! in the configuration (some properties, who is a node) is nobody's to desire.
+//! Each section in the file replaces that section of the CIB. Other sections are unchanged. The
+//! file cannot change what the cluster maintains itself: the list of nodes and some properties.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +12,7 @@ use crate::environment::Environment;
 use crate::message::Message;
 use crate::report::{Failed, Outcome};
 
-/// All sections, in the order the schema wants them.
+/// All configuration sections, in schema order.
 const SECTIONS: [&str; 10] = [
     "crm_config",
     "nodes",
@@ -27,17 +26,17 @@ const SECTIONS: [&str; 10] = [
     "alerts",
 ];
 
-/// Sections that are there even when they are empty.
+/// The sections that must exist even if they are empty.
 const NEEDED: [&str; 4] = ["crm_config", "nodes", "resources", "constraints"];
 
 /// Properties that the cluster writes itself.
 const OWN_PROPERTIES: [&str; 5] =
     ["cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"];
 
-/// The set of properties that the cluster writes into.
+/// The id of the property set that the cluster writes to.
 const OWN_SET: &str = "cib-bootstrap-options";
 
-/// Attributes of the document that are counters or facts, and no wish.
+/// The attributes of the `cib` element that are counters or runtime state, and are not exported.
 const FACTS: [&str; 11] = [
     "admin_epoch",
     "epoch",
@@ -56,8 +55,8 @@ fn is_own_property(pair: &Element) -> bool {
     pair.get("name").is_some_and(|name| OWN_PROPERTIES.contains(&name))
 }
 
-/// Returns the configuration as a desired file has it: every section, empty ones as well, since a
-/// section that is not named is left alone when the file is applied.
+/// Returns the configuration as a desired-state file. Empty sections are included, so that applying
+/// the file clears them.
 pub fn export(cib: &Element) -> Element {
     let mut exported = Element::new("cib");
     for (name, value) in cib.attributes() {
@@ -76,7 +75,8 @@ pub fn export(cib: &Element) -> Element {
                 }
             }
             "nodes" => {
-                // ids of nodes are corosync's; the name is what stays the same elsewhere
+                // Node ids come from corosync and differ between clusters, so nodes are identified
+                // by name.
                 for node in section.children_mut().filter(|node| node.name() == "node") {
                     node.unset("id");
                 }
@@ -89,10 +89,10 @@ pub fn export(cib: &Element) -> Element {
     exported
 }
 
-/// Makes the document's configuration as a desired file says.
+/// Applies a desired-state file to the CIB.
 ///
 /// # Errors
-/// The file is none, or names what is not there.
+/// Returns an error if the file has the wrong root element, an unknown section or an unknown node.
 pub fn apply(env: &mut Environment<'_>, desired: &Element) -> Outcome {
     let Some(wanted) = configuration_of(desired) else {
         return Err(Failed::because(Message::NotADesiredFile { root: desired.name().to_owned() }));
@@ -122,7 +122,7 @@ pub fn apply(env: &mut Environment<'_>, desired: &Element) -> Outcome {
         };
         let is_empty = is_nothing(&section);
         if is_empty && current.as_ref().is_none_or(is_nothing) {
-            // an empty section says no more than none
+            // An empty section is equivalent to a missing one, so nothing changes.
             continue;
         }
         if is_empty && !NEEDED.contains(&section.name()) {
@@ -137,7 +137,7 @@ pub fn apply(env: &mut Environment<'_>, desired: &Element) -> Outcome {
     Ok(())
 }
 
-/// A desired file of a newer schema brings the schema with it.
+/// Raises the CIB's `validate-with` if the desired-state file has a newer schema.
 fn raise_schema(cib: &mut Element, desired: &Element) {
     let version = |element: &Element| -> Option<Vec<u32>> {
         let text = element.get("validate-with")?.strip_prefix("pacemaker-")?;
@@ -159,7 +159,7 @@ fn configuration_of(desired: &Element) -> Option<&Element> {
     }
 }
 
-/// Puts the properties the cluster writes back where they are now.
+/// Copies the properties that the cluster maintains from `current` into `section`.
 fn keep_own_properties(current: Option<&Element>, section: &mut Element) {
     for set in section.children_mut() {
         set.retain_children(|pair| !is_own_property(pair));
@@ -182,7 +182,7 @@ fn keep_own_properties(current: Option<&Element>, section: &mut Element) {
         let id = set.id().unwrap_or(OWN_SET);
         let found = section.children_mut().find(|other| other.id() == Some(id));
         if let Some(found) = found {
-            // each where it was, so that nothing has changed when nothing is to
+            // Keep each property's position, so that an unchanged file produces no diff.
             for (at, pair) in own {
                 let at = at.min(found.content().len());
                 found.content_mut().insert(at, pair.into());
@@ -191,7 +191,7 @@ fn keep_own_properties(current: Option<&Element>, section: &mut Element) {
     }
 }
 
-/// Gives the cluster's nodes the attributes that are desired; which nodes there are is not.
+/// Returns the current nodes with the desired attributes applied. Never adds or removes a node.
 fn merged_nodes(
     env: &mut Environment<'_>,
     current: Option<&Element>,
@@ -228,10 +228,10 @@ fn merged_nodes(
     Ok(merged)
 }
 
-/// Writes a desired file as JSON; [`from_json`] reads it back, the same in every part.
+/// Converts an element to JSON without loss. [`from_json`] is the inverse.
 ///
-/// An element is an object with one name, that of the element; inside are its attributes, and in
-/// `$children` what it contains, in order: elements, `$text`, and `$comment`.
+/// An element is an object with a single key, the element's name. The value holds the attributes
+/// and a `$children` array of elements, `$text` and `$comment` entries.
 pub fn to_json(element: &Element) -> Value {
     let mut inside = Map::new();
     for (name, value) in element.attributes() {
@@ -254,10 +254,10 @@ pub fn to_json(element: &Element) -> Value {
     Value::Object(outside)
 }
 
-/// Reads what [`to_json`] wrote.
+/// Parses the output of [`to_json`].
 ///
 /// # Errors
-/// A sentence that says what is wrong, and where.
+/// Returns a message that describes the problem and its location.
 pub fn from_json(value: &Value) -> Result<Element, String> {
     match content(value, "the file")? {
         Content::Element(element) => Ok(element.as_ref().clone()),
@@ -293,7 +293,7 @@ fn element(name: &str, inside: &Map<String, Value>) -> Result<Element, String> {
             }
             ("$children", _) => return Err(format!("`$children` of {place} is no list")),
             (key, Value::String(text)) => element.set(key, text.as_str()),
-            // what people type by hand
+            // Hand-written files may use booleans and numbers instead of strings.
             (key, Value::Bool(_) | Value::Number(_)) => element.set(key, value.to_string()),
             (key, _) => return Err(format!("`{key}` of {place} is no text")),
         }

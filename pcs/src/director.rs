@@ -1,4 +1,4 @@
-//! Load balancers: a director and its virtual addresses, which are ordinary resources in one group.
+//! Load balancers. A director and its virtual addresses are ordinary resources in one group.
 
 use std::net::IpAddr;
 
@@ -12,31 +12,28 @@ use crate::resource::create::{self, Target};
 use crate::resource::group::{self, Place};
 use crate::resource::{delete, parent, primitives, update};
 
-/// The agent of a director.
+/// The resource agent of a director.
 pub const AGENT: &str = "ocf:systole:director";
 const ADDRESS_AGENT: &str = "ocf:heartbeat:IPaddr2";
 
-/// A new director.
+/// The settings of a new director.
 #[derive(Clone, Debug, Default)]
 pub struct Request {
-    /// Its id.
     pub id: String,
-    /// Its virtual addresses.
+    /// The virtual IP addresses.
     pub addresses: Vec<IpAddr>,
-    /// Parameters of addresses that are not there yet.
+    /// The parameters for any IP address resources that must be created.
     pub address_parameters: Pairs,
-    /// Parameters of the director.
+    /// The parameters of the director resource.
     pub parameters: Pairs,
-    /// Whether what can be overridden is.
+    /// `true` to turn forceable errors into warnings.
     pub force: bool,
 }
 
-/// A director as it is configured.
+/// A configured director.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Director {
-    /// Its id.
     pub id: String,
-    /// Its parameters.
     pub parameters: std::collections::BTreeMap<String, String>,
 }
 
@@ -54,7 +51,7 @@ pub fn directors(cib: &Element) -> Vec<Director> {
     .collect()
 }
 
-/// Returns the resource that brings an address.
+/// Returns the id of the `IPaddr2` resource for `ip`.
 fn address(cib: &Element, ip: IpAddr) -> Option<String> {
     let is_it = |primitive: &&Element| {
         let value = nvset::value(primitive, "instance_attributes", "ip");
@@ -64,11 +61,8 @@ fn address(cib: &Element, ip: IpAddr) -> Option<String> {
     primitives(cib).find(is_it).and_then(|primitive| primitive.id()).map(str::to_owned)
 }
 
-/// Creates a director and the addresses that are not there yet, in one group. The director starts first, so that no
-/// client is refused.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Creates a director and any missing IP address resources in one group. The director starts before
+/// the addresses, so that no client is refused.
 pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let known = request.addresses.iter().filter_map(|ip| address(&env.cib, *ip));
     let known: Vec<String> = known.collect();
@@ -123,17 +117,15 @@ fn resource(
     create::create(env, &request)
 }
 
-/// Changes parameters of a director.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Updates the parameters of a director.
 pub fn change(env: &mut Environment<'_>, id: &str, parameters: Pairs, force: bool) -> Outcome {
     let id = id.to_owned();
     let request = update::Request { id, parameters, force, ..update::Request::default() };
     update::update(env, &request)
 }
 
-/// Returns what goes with a director: itself, and the addresses made for it that no other director needs.
+/// Returns the ids to delete with a director: its own, and those of its generated address resources
+/// that no other director uses.
 pub fn parts(cib: &Element, director: &Director) -> Vec<String> {
     let others = directors(cib);
     let is_needed = |ip: &str| {
@@ -152,10 +144,7 @@ pub fn parts(cib: &Element, director: &Director) -> Vec<String> {
     std::iter::once(director.id.clone()).chain(addresses).collect()
 }
 
-/// Deletes a director with its parts.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Deletes the resources returned by `parts`.
 pub fn remove(env: &mut Environment<'_>, parts: &[String], force: bool) -> Outcome {
     delete::delete(env, parts, false, force)
 }

@@ -1,11 +1,12 @@
-//! The operation histories of the status section, forgotten.
+//! Simulates `cleanup` and `refresh` on the status section of a CIB.
 
 use cib::Element;
 
 use crate::resource;
 
-/// Forgets failures, or all of the history, as `cleanup` and `refresh` make the cluster do: of one
-/// resource (and what is in it) or of all, on one node or on all.
+/// Removes fail counts and operation history, as `cleanup` (`only_failed`) or `refresh` would.
+///
+/// `resource` limits the change to one resource and its members, and `node` limits it to one node.
 pub fn forget(cib: &mut Element, resource: Option<&str>, node: Option<&str>, only_failed: bool) {
     let primitives: Option<Vec<String>> = resource.map(|id| {
         let found = resource::find(cib, id).into_iter().flat_map(Element::descendants);

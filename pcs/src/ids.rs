@@ -1,4 +1,4 @@
-//! Ids of the document: which characters they may have, and finding free ones.
+//! Validates and generates the ids of CIB elements.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ fn may_begin(c: char) -> bool {
     may_begin_made(c) || (!c.is_ascii() && c.is_alphabetic())
 }
 
-/// Ids we make ourselves stay within ASCII.
+/// Returns `true` if a generated id may start with `c`. Generated ids are ASCII only.
 fn may_begin_made(c: char) -> bool {
     c.is_ascii_alphabetic() || c == '_'
 }
@@ -24,12 +24,12 @@ fn may_follow_only(c: char) -> bool {
     c.is_ascii_digit() || c == '-' || c == '.'
 }
 
-/// Says what is first wrong with an id, if anything is.
+/// Returns the first problem with an id, if any.
 pub fn check(id: &str, what: &str) -> Option<Message> {
     problems(id, what).into_iter().next()
 }
 
-/// Says all that is wrong with an id, a message for each character.
+/// Returns all problems with an id, one per invalid character.
 fn problems(id: &str, what: &str) -> Vec<Message> {
     if id.is_empty() {
         return vec![Message::EmptyId { what: what.into() }];
@@ -47,7 +47,7 @@ fn problems(id: &str, what: &str) -> Vec<Message> {
         .collect()
 }
 
-/// Makes an id out of any text by leaving out what an id may not have.
+/// Turns any text into an id by dropping invalid characters.
 pub fn sanitize(text: &str) -> String {
     let mut out = String::new();
     for c in text.chars() {
@@ -58,8 +58,8 @@ pub fn sanitize(text: &str) -> String {
     out
 }
 
-/// Says whether an element's `id` attribute names this element. That of an ACL user is a user's
-/// name, which may be anybody's id as well.
+/// Returns `true` if the `id` attribute identifies the element itself, rather than a referenced
+/// element or an ACL user.
 fn has_own_id(element: &Element, in_acls: bool) -> bool {
     match element.name() {
         "obj_ref" | "resource_ref" | "acl_target" => false,
@@ -68,7 +68,8 @@ fn has_own_id(element: &Element, in_acls: bool) -> bool {
     }
 }
 
-/// Shows all ids outside the status section until `is_enough`; tells whether it was.
+/// Calls `predicate` on each id outside the status section until it returns `true`. Returns `true`
+/// if it did.
 fn visit<'a>(
     element: &'a Element,
     in_acls: bool,
@@ -79,7 +80,7 @@ fn visit<'a>(
     }
     let in_acls = in_acls || matches!(element.name(), "acl_target" | "acl_group");
     let own = element.id().filter(|_| has_own_id(element, in_acls));
-    // the resource that stands for a guest node takes the node's name as its id
+    // A guest node's name is also the id of its implicit connection resource.
     let is_guest = element.name() == "nvpair" && element.get("name") == Some("remote-node");
     let guest = if is_guest { element.get("value") } else { None };
     own.is_some_and(&mut *is_enough)
@@ -87,7 +88,7 @@ fn visit<'a>(
         || element.children().any(|child| visit(child, in_acls, is_enough))
 }
 
-/// Returns all ids of a document outside its status section.
+/// Returns all ids outside the status section.
 pub fn all(cib: &Element) -> BTreeSet<&str> {
     let mut ids = BTreeSet::new();
     visit(cib, false, &mut |id| {
@@ -97,25 +98,25 @@ pub fn all(cib: &Element) -> BTreeSet<&str> {
     ids
 }
 
-/// Says whether an id is taken.
+/// Returns `true` if the id is in use.
 pub fn exists(cib: &Element, id: &str) -> bool {
     visit(cib, false, &mut |taken| taken == id)
 }
 
-/// Says whether an id is the name of an ACL user.
+/// Returns `true` if `id` is the name of an ACL user.
 pub fn is_user(cib: &Element, id: &str) -> bool {
     let acls = cib.child("configuration").and_then(|configuration| configuration.child("acls"));
     acls.is_some_and(|acls| acls.children_named("acl_target").any(|user| user.id() == Some(id)))
 }
 
-/// Returns `wanted`, or `wanted-1`, `wanted-2` … when it is taken.
+/// Returns the first unused id among `wanted`, `wanted-1`, `wanted-2` and so on.
 pub fn free(cib: &Element, wanted: &str) -> String {
     free_besides(cib, wanted, &[])
 }
 
-/// Returns an id that is neither in the document nor in `reserved`.
+/// Like `free`, but also avoids the ids in `reserved`.
 pub fn free_besides(cib: &Element, wanted: &str, reserved: &[String]) -> String {
-    // it mostly is free, and all ids of a large document are many
+    // The id is usually free, so avoid collecting all ids of a large CIB.
     if !reserved.iter().any(|r| r == wanted) && !exists(cib, wanted) {
         return wanted.to_owned();
     }
@@ -128,7 +129,7 @@ pub fn free_besides(cib: &Element, wanted: &str, reserved: &[String]) -> String 
 }
 
 impl Environment<'_> {
-    /// Reports all that is wrong with an id; says whether it is well formed.
+    /// Reports all problems with an id. Returns `true` if the id is well-formed.
     pub(crate) fn check_id(&mut self, id: &str, what: &str) -> bool {
         let problems = problems(id, what);
         let good = problems.is_empty();
@@ -138,12 +139,12 @@ impl Environment<'_> {
         good
     }
 
-    /// Checks that an id is well formed and free, and reports it when not.
+    /// Returns `true` if an id is well-formed and unused. Otherwise reports an error.
     pub fn check_new_id(&mut self, id: &str, what: &str) -> bool {
         self.check_new_id_besides(id, what, &mut Vec::new())
     }
 
-    /// As [`Self::check_new_id`], for one of several ids a command names: `taken` are those before it.
+    /// Like [`Self::check_new_id`], but also rejects the ids in `taken`, and adds `id` to `taken`.
     pub fn check_new_id_besides(&mut self, id: &str, what: &str, taken: &mut Vec<String>) -> bool {
         let mut good = self.check_id(id, what);
         if good && (taken.iter().any(|other| other == id) || exists(&self.cib, id)) {

@@ -1,8 +1,8 @@
-//! What can be done to a cluster: commands as functions over a document.
+//! The pcs commands, implemented as pure functions over a CIB.
 //!
-//! A command takes an [`Environment`] and arguments that are already parsed, changes the
-//! document, and says what there is to say as typed [`Report`]s. It reads no file, starts no
-//! process and asks no clock; the faces (`pcs-cli`, `pcsd`) do, and they push the change.
+//! A command takes an [`Environment`] and parsed arguments, modifies the CIB, and produces typed
+//! [`Report`]s. Commands do not access files, processes or the clock. The front ends (`pcs-cli` and
+//! `pcsd`) do that, and they save the changed CIB.
 
 pub mod acl;
 pub mod agent;

@@ -1,28 +1,29 @@
-//! Two changes of one document at the same time: both count when they don't touch the same thing.
+//! Three-way merge of concurrent CIB changes. The merge succeeds if the changes do not conflict.
 
 use std::collections::BTreeMap;
 
 use cib::{Element, patch};
 
-/// Attributes that name another element.
+/// The attributes that refer to another element.
 const LINKS: [&str; 7] = ["rsc", "with-rsc", "first", "then", "id-ref", "template", "devices"];
 
-/// Elements that are nothing but the name of another one.
+/// The elements whose `id` refers to another element.
 const REFERENCES: [&str; 3] = ["obj_ref", "resource_ref", "role"];
 
-/// What a change does, by path.
+/// The parts of the CIB that a change affects.
 #[derive(Debug, Default)]
 struct Touched {
-    /// Attributes that get or lose a value: (path of the element, attribute) to its value.
+    /// The new value of each changed attribute, by element path and attribute name. `None` if the
+    /// attribute is removed.
     attributes: BTreeMap<(String, String), Option<String>>,
-    /// Elements that go, with all below them.
+    /// The paths of the deleted subtrees.
     deleted: Vec<String>,
-    /// Elements that come, by path; and the ids of all that comes.
+    /// The paths of the created elements.
     created: Vec<String>,
     ids: Vec<String>,
-    /// Ids that something new refers to.
+    /// The ids that new or changed elements refer to.
     referred: Vec<String>,
-    /// Elements that change places among their siblings, by the path of what they are in.
+    /// The paths of the elements whose children were reordered.
     reordered: Vec<String>,
 }
 
@@ -45,7 +46,7 @@ impl Touched {
                     self.created.push(format!("{path}/{}", step(element)));
                     for element in element.descendants() {
                         self.refer(element.attributes());
-                        // what only refers to another element has no id of its own
+                        // The `id` of a reference belongs to the referenced element.
                         let list = if REFERENCES.contains(&element.name()) {
                             &mut self.referred
                         } else {
@@ -72,7 +73,7 @@ impl Touched {
         self.referred.extend(links.map(|(_, value)| value.to_owned()));
     }
 
-    /// Every place that the change needs to find as it was.
+    /// Returns all paths that the change affects.
     fn places(&self) -> impl Iterator<Item = &str> {
         let attributes = self.attributes.keys().map(|(path, _)| path.as_str());
         let rest = self.deleted.iter().chain(&self.created).chain(&self.reordered);
@@ -95,7 +96,7 @@ fn is_in(path: &str, outer: &str) -> bool {
     path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// The name people know a place by: the innermost id in a path, else the last element.
+/// Returns a name for a path in messages: the innermost id, or else the last element name.
 fn name_of(path: &str) -> String {
     path.rsplit('/')
         .find_map(|step| {
@@ -105,8 +106,8 @@ fn name_of(path: &str) -> String {
         .unwrap_or_else(|| path.rsplit('/').next().unwrap_or_default().to_owned())
 }
 
-/// Elements that are nothing but the place where others are kept: two that are made at the same
-/// time are one.
+/// The elements that only hold other elements. If both changes create the same one, that is not a
+/// conflict.
 const CONTAINERS: [&str; 13] = [
     "acls",
     "alerts",
@@ -127,7 +128,7 @@ fn same_place<'a>(element: &'a Element, other: &Element) -> Option<&'a Element> 
     element.children().find(|c| c.name() == other.name() && c.id() == other.id())
 }
 
-/// Returns `base` with the containers that both made in it, empty.
+/// Returns `base` plus an empty copy of each container that both changes created.
 fn with_common_containers(base: &Element, ours: &Element, theirs: &Element) -> Element {
     let mut base = base.clone();
     for our in ours.children().filter(|child| CONTAINERS.contains(&child.name())) {
@@ -144,16 +145,16 @@ fn with_common_containers(base: &Element, ours: &Element, theirs: &Element) -> E
     base
 }
 
-/// Puts the change from `base` to `wanted` on top of `now`, which others made of `base` meanwhile.
+/// Applies the change from `base` to `wanted` onto `now`, which is `base` with concurrent changes.
 ///
 /// # Errors
-/// What both changed, by name.
+/// Returns the names of the conflicting elements.
 pub fn onto(base: &Element, wanted: &Element, now: &Element) -> Result<Element, Vec<String>> {
     let base = &with_common_containers(base, wanted, now);
     let (ours, theirs) = (Touched::between(base, wanted), Touched::between(base, now));
     let mut both: Vec<String> = Vec::new();
     for (place, value) in &ours.attributes {
-        // the document's own counters are nobody's change
+        // The root element's version counters are not a conflict.
         if place.0 != "/cib" && theirs.attributes.get(place).is_some_and(|other| other != value) {
             both.push(name_of(&place.0));
         }
@@ -182,7 +183,7 @@ pub fn onto(base: &Element, wanted: &Element, now: &Element) -> Result<Element, 
     }
     let change = patch::diff_unversioned(base, wanted);
     let mut merged = patch::apply(now, &change).map_err(|error| vec![error.to_string()])?;
-    // what the document says about itself is the present one's to say
+    // The root attributes, such as the version counters, come from the current CIB.
     merged.copy_attributes(now);
     if let Some(schema) =
         wanted.get("validate-with").filter(|schema| base.get("validate-with") != Some(*schema))
@@ -200,7 +201,7 @@ mod tests {
         <nvpair id="a-m-x" name="x" value="1"/></meta_attributes></primitive><primitive id="b"/></resources><constraints/>
         </configuration></cib>"#;
 
-    /// Puts `ours` on top of `theirs`; both are BASE with replacements.
+    /// Merges `ours` onto `theirs`. Each is a list of text replacements in `BASE`.
     fn merged(ours: &[(&str, &str)], theirs: &[(&str, &str)]) -> Result<String, Vec<String>> {
         let with = |replace: &[(&str, &str)]| {
             let text = replace.iter().fold(BASE.to_owned(), |text, (from, to)| {

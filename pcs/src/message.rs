@@ -1,4 +1,4 @@
-//! Every message a command has, with its text. The one place texts are made.
+//! The messages that commands report, with their texts.
 
 use serde::Serialize;
 
@@ -10,7 +10,7 @@ use crate::text::{
     quoted_with, typed, wanted,
 };
 
-/// What a report says. The name of a variant is its code, the fields are its payload.
+/// The message of a report. In JSON, the variant name is the code and the fields are the payload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "code", content = "payload", rename_all = "SCREAMING_SNAKE_CASE")]
 #[allow(missing_docs, reason = "each text says what its message and fields are")]
@@ -531,7 +531,7 @@ pub enum Message {
 }
 
 impl Message {
-    /// Returns what somebody probably meant or should type next.
+    /// Returns a hint, such as a spelling correction or a command to run next.
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::IdNotFound { near: Some(near), .. }

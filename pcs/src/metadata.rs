@@ -1,4 +1,4 @@
-//! What agents say about themselves: parameters, actions, descriptions.
+//! Agent metadata: parameters, actions and descriptions.
 
 use std::fmt;
 
@@ -6,43 +6,45 @@ use cib::Element;
 
 use crate::agent::AgentName;
 
-/// Why there is no metadata.
+/// An error from loading an agent's metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoMetadata {
-    /// What the agent or the one who asked it said.
+    /// The error message from the agent, or from the attempt to run it.
     pub reason: String,
 }
 
-/// Pacemaker's own kinds of options.
+/// A class of built-in Pacemaker options.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OptionClass {
-    /// Properties of the cluster.
+    /// Cluster properties.
     Cluster,
     /// Meta attributes of primitives.
     Primitive,
-    /// What all fence devices take.
+    /// Options common to all fence devices.
     Fencing,
 }
 
-/// The answer of an agent's own check of its parameters.
+/// The result of an agent's validation of its parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Validation {
-    /// Whether the parameters will do.
+    /// `true` if the parameters are valid.
     pub valid: bool,
-    /// Whether this host has all that the agent needs.
+    /// `true` if this host has all the software that the agent needs.
     pub is_installed: bool,
-    /// What the agent said, line by line.
+    /// The lines of the agent's output.
     pub output: Vec<String>,
 }
 
-/// Where metadata comes from: agents of this machine, or recorded ones. One that lists nothing knows nothing to list.
+/// A source of agent metadata, such as the installed agents or recorded test data.
+///
+/// By default, the listing methods return empty lists.
 pub trait AgentSource: fmt::Debug {
-    /// Returns what an agent says about itself.
+    /// Returns the metadata of an agent.
     ///
     /// # Errors
-    /// There is no such agent, or it says nothing usable.
+    /// Returns an error if the agent does not exist or its metadata is invalid.
     fn metadata(&self, name: &AgentName) -> Result<AgentMetadata, NoMetadata>;
-    /// Lists the standards agents of which are installed, sorted.
+    /// Returns the sorted standards that have installed agents.
     fn standards(&self) -> Vec<String> {
         Vec::new()
     }
@@ -54,78 +56,67 @@ pub trait AgentSource: fmt::Debug {
     fn agents(&self, _place: &str) -> Vec<String> {
         Vec::new()
     }
-    /// Returns the cluster's own options of a class.
+    /// Returns the built-in options of a class.
     fn options(&self, _class: OptionClass) -> Vec<Parameter> {
         Vec::new()
     }
-    /// Asks an agent whether it could work with these parameters; none when it can't be asked.
+    /// Runs the agent's own validation of `parameters`. Returns `None` if the validation cannot be
+    /// run.
     fn validate(&self, name: &AgentName, parameters: &[(String, String)]) -> Option<Validation>;
 }
 
 /// One parameter of an agent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Parameter {
-    /// Its name.
     pub name: String,
-    /// One line about it.
     pub shortdesc: Option<String>,
-    /// More about it.
     pub longdesc: Option<String>,
-    /// `string`, `boolean`, `integer`, `select` …
+    /// The type, such as `string`, `boolean`, `integer` or `select`.
     pub kind: String,
-    /// What holds when it is not given.
     pub default: Option<String>,
-    /// The values it may have, for `select`.
+    /// The allowed values of a `select` parameter.
     pub choices: Vec<String>,
-    /// Whether it must be given.
     pub required: bool,
-    /// Whether it is for experts only.
     pub advanced: bool,
-    /// Whether the cluster sets it by itself.
+    /// `true` if the cluster sets the parameter itself.
     pub generated: bool,
-    /// Whether it should no longer be used.
     pub deprecated: bool,
-    /// What to use instead.
+    /// The parameters that replace this one.
     pub deprecated_by: Vec<String>,
-    /// The group of parameters that must be unique together.
+    /// The name of a group of parameters whose combined values must be unique among resources.
     pub unique_group: Option<String>,
-    /// Whether a change needs no restart.
+    /// `true` if a change takes effect without a restart.
     pub reloadable: bool,
 }
 
-/// One action an agent knows, with what it advises for it.
+/// An action that an agent supports, with its recommended settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Action {
-    /// `start`, `monitor` …
     pub name: String,
-    /// The advised timeout.
     pub timeout: Option<String>,
-    /// The advised interval.
     pub interval: Option<String>,
-    /// The role the action is for.
+    /// The resource role that the action applies to.
     pub role: Option<String>,
-    /// The advised delay of the first monitor.
+    /// The recommended delay before the first monitor.
     pub start_delay: Option<String>,
-    /// The depth of a monitor.
+    /// The check level of a monitor.
     pub depth: Option<String>,
-    /// Whether unfencing is done by the cluster itself.
+    /// `true` if the cluster must run this unfencing action automatically.
     pub automatic: bool,
-    /// Whether it runs on the fenced node itself.
+    /// `true` if the action must run on the target node.
     pub on_target: bool,
 }
 
-/// What an agent says about itself.
+/// The parsed metadata of an agent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AgentMetadata {
-    /// One line about the agent.
     pub shortdesc: Option<String>,
-    /// More about it.
     pub longdesc: Option<String>,
-    /// Its parameters, in its order.
+    /// The parameters, in metadata order.
     pub parameters: Vec<Parameter>,
-    /// Its actions, in its order.
+    /// The actions, in metadata order.
     pub actions: Vec<Action>,
-    /// Whether it follows OCF 1.1, by which an agent names all that it can do.
+    /// `true` if the agent follows OCF 1.1, which requires it to list all supported actions.
     pub names_all_actions: bool,
 }
 
@@ -135,19 +126,20 @@ impl AgentMetadata {
         self.parameters.iter().find(|parameter| parameter.name == name)
     }
 
-    /// Says whether its resources may be promoted, as far as the metadata tells.
+    /// Returns `true` unless the metadata shows that the agent does not support `promote`.
     pub fn may_be_promoted(&self) -> bool {
         !self.names_all_actions || self.actions.iter().any(|action| action.name == "promote")
     }
 
-    /// Says whether the agent turns a node on by the cluster's own doing (unfencing).
+    /// Returns `true` if the agent requires automatic unfencing.
     pub fn provides_unfencing(&self) -> bool {
         self.actions
             .iter()
             .any(|action| action.name == "on" && action.on_target && action.automatic)
     }
 
-    /// Reads `<resource-agent>`, alone or inside a result of Pacemaker's tools.
+    /// Parses the first `<resource-agent>` element, which may be nested in the XML output of a
+    /// Pacemaker tool.
     pub fn parse(text: &str, name: &AgentName) -> Result<Self, NoMetadata> {
         let root = cib::parse(text).map_err(|error| NoMetadata { reason: error.to_string() })?;
         let agent = root.descendants().find(|e| e.name() == "resource-agent").ok_or_else(|| {
@@ -161,15 +153,17 @@ impl AgentMetadata {
             actions: agent.child("actions").map(actions).unwrap_or_default(),
             names_all_actions: described(agent, "version").is_some_and(|v| v.trim() == "1.1"),
         };
-        // the shell library that traces comes with these agents; ours use it as well
+        // The agents of these providers use the OCF shell library, which supports tracing.
         if matches!(name.provider.as_deref(), Some("heartbeat" | "pacemaker" | "systole")) {
             metadata.add_tracing();
         }
         Ok(metadata)
     }
 
-    /// Makes a fence agent's metadata complete: what the fencer itself understands for every
-    /// device is added, the target is chosen by the cluster, and `action` is not for people.
+    /// Adapts a fence agent's metadata for use in a cluster.
+    ///
+    /// Adds the `common` parameters, marks `action` as deprecated, and makes the target parameters
+    /// optional because the cluster supplies them.
     pub fn complete_fencing(&mut self, common: Vec<Parameter>) {
         self.parameters.retain(|p| p.name != "help" && p.name != "version");
         for parameter in &mut self.parameters {
@@ -192,7 +186,7 @@ impl AgentMetadata {
         }
     }
 
-    /// Adds the two parameters that the shell library of these agents understands.
+    /// Adds the tracing parameters of the OCF shell library.
     fn add_tracing(&mut self) {
         for (name, shortdesc, kind, default, longdesc) in [
             (
@@ -227,8 +221,10 @@ impl AgentMetadata {
 
 const ADVANCED: &str = "*** Advanced Use Only ***";
 
-/// Reads the options of one of Pacemaker's own classes: their long descriptions begin with the
-/// short ones, and those for experts say so in their text.
+/// Parses the metadata of Pacemaker's built-in options.
+///
+/// Prefixes each long description with the short one, and turns the "Advanced Use Only" marker into
+/// the `advanced` flag.
 pub fn class_options(agent: &Element) -> Vec<Parameter> {
     let mut options = parameters(agent);
     for option in &mut options {
@@ -239,7 +235,7 @@ pub fn class_options(agent: &Element) -> Vec<Parameter> {
                 option.advanced = true;
             }
         }
-        // the choices are listed beside the text, not in it
+        // The choices are displayed separately, so remove them from the text.
         if let Some(long) = &mut option.longdesc
             && let Some(at) = long.find("  Allowed values: ")
             && !option.choices.is_empty()
@@ -270,7 +266,7 @@ pub fn class_options(agent: &Element) -> Vec<Parameter> {
     options
 }
 
-/// Reads the parameters below an agent.
+/// Parses the parameters of a `<resource-agent>` element.
 pub fn parameters(agent: &Element) -> Vec<Parameter> {
     let Some(list) = agent.child("parameters") else { return Vec::new() };
     let mut parameters: Vec<Parameter> = list
@@ -350,7 +346,7 @@ fn actions(list: &Element) -> Vec<Action> {
                 name: get("name")?,
                 timeout: get("timeout"),
                 interval: get("interval"),
-                // agents of OCF 1.0 have the old names
+                // OCF 1.0 agents use the deprecated role names.
                 role: get("role").map(|role| crate::constraint::role(&role).0),
                 start_delay: get("start-delay"),
                 depth: get("depth").filter(|depth| depth != "0"),

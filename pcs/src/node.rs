@@ -11,23 +11,17 @@ use crate::nvset::{self, Pairs, SetView};
 use crate::report::{Failed, Outcome};
 use crate::resource;
 
-/// A node as it is configured.
+/// A configured node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NodeView {
-    /// Its id.
     pub id: String,
-    /// Its name.
     pub uname: String,
-    /// What somebody wrote about it.
     pub description: Option<String>,
-    /// Its score.
     pub score: Option<String>,
-    /// `member`, `remote` …
+    /// The node type, such as `member` or `remote`.
     #[serde(rename = "type")]
     pub kind: Option<String>,
-    /// Its attributes.
     pub instance_attributes: Vec<SetView>,
-    /// What it offers.
     pub utilization: Vec<SetView>,
 }
 
@@ -49,7 +43,7 @@ pub fn nodes(cib: &Element) -> Vec<NodeView> {
         .collect()
 }
 
-/// Returns the names of guest nodes with the ids of the resources they are.
+/// Returns the name of each guest node with the id of its resource.
 pub fn guests(cib: &Element) -> Vec<(String, String)> {
     resource::primitives(cib)
         .filter_map(|p| {
@@ -67,7 +61,7 @@ pub fn remotes(cib: &Element) -> Vec<String> {
         .collect()
 }
 
-/// Returns the names of the nodes that bundles make.
+/// Returns the names of the implicit guest nodes of bundles.
 fn bundle_nodes(cib: &Element) -> Vec<String> {
     let bundles = cib
         .at(&["configuration", "resources"])
@@ -87,10 +81,10 @@ fn bundle_nodes(cib: &Element) -> Vec<String> {
         .collect()
 }
 
-/// More replicas of a bundle than this are a mistake somebody typed.
+/// The maximum number of node names generated per bundle, in case `replicas` is mistyped.
 const REPLICAS_MAX: u64 = 1_000;
 
-/// Returns the names of all nodes, those that are resources included.
+/// Returns the names of all nodes, including remote, guest and bundle nodes.
 pub fn all_names(cib: &Element) -> Vec<String> {
     let mut names: Vec<String> = nodes(cib).into_iter().map(|node| node.uname).collect();
     let mut others: Vec<String> = remotes(cib)
@@ -107,7 +101,8 @@ pub fn all_names(cib: &Element) -> Vec<String> {
     names
 }
 
-/// Finds a node's element; one of a remote node is made when it is missing.
+/// Returns the id of a node's element, creating the element for a remote node if necessary. Returns
+/// `None` for an unknown node.
 fn ensure_node(env: &mut Environment<'_>, name: &str) -> Option<String> {
     let found = nodes(&env.cib).into_iter().find(|node| node.uname == name);
     if let Some(node) = found {
@@ -117,7 +112,8 @@ fn ensure_node(env: &mut Environment<'_>, name: &str) -> Option<String> {
         return None;
     }
     let id = ids::free(&env.cib, name);
-    // a remote resource has the id already, and Pacemaker wants the node to have it too
+    // Pacemaker requires a remote node's id to equal its name, even though its resource already has
+    // that id.
     let id = if id.starts_with(name) { name.to_owned() } else { id };
     let node =
         Element::new("node").with("id", id.as_str()).with("type", "remote").with("uname", name);
@@ -125,10 +121,7 @@ fn ensure_node(env: &mut Environment<'_>, name: &str) -> Option<String> {
     Some(id)
 }
 
-/// Returns the nodes a command is about.
-///
-/// # Errors
-/// A name nobody has.
+/// Reports an error for each name that is not a known node.
 pub fn check_names(env: &mut Environment<'_>, names: &[String]) -> Outcome {
     let known = all_names(&env.cib);
     for name in names {
@@ -140,10 +133,7 @@ pub fn check_names(env: &mut Environment<'_>, names: &[String]) -> Outcome {
     if env.has_errors() { Err(Failed::Said) } else { Ok(()) }
 }
 
-/// Sets an attribute of nodes, or takes it away when the value is empty.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Sets an attribute on nodes. An empty value removes the attribute.
 pub fn set_attribute(
     env: &mut Environment<'_>,
     names: &[String],
@@ -184,10 +174,11 @@ pub fn attributes(cib: &Element, name: &str) -> Vec<(String, String)> {
     sets.flat_map(|set| set.nvpairs).map(|pair| (pair.name, pair.value)).collect()
 }
 
-/// Changes attributes of a node as `node attribute` does.
+/// Sets or removes attributes of a node, as `pcs node attribute` does.
 ///
 /// # Errors
-/// Said; with `NodeAttributeNotFound` when one that is to go is not there.
+/// Returns an error if the node is unknown, or if an attribute to remove does not exist and `force`
+/// is not set.
 pub fn change_attributes(
     env: &mut Environment<'_>,
     name: &str,
@@ -211,17 +202,14 @@ pub fn change_attributes(
             }));
         }
     }
-    // a remote node gets an element of its own for something to be kept there
+    // Avoid creating an element for a remote node if there is nothing to store.
     if pairs.iter().any(|(attribute, value)| !value.is_empty() || there(&env.cib, attribute)) {
         set_attributes(env, name, pairs);
     }
     Ok(())
 }
 
-/// Changes what a node offers.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Updates the utilization attributes of a node.
 pub fn change_utilization(env: &mut Environment<'_>, name: &str, pairs: &Pairs) -> Outcome {
     let found = nodes(&env.cib).into_iter().find(|node| node.uname == name);
     let Some(node) = found else {

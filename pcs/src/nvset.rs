@@ -6,40 +6,35 @@ use serde::Serialize;
 use crate::ids;
 use crate::rule::RuleView;
 
-/// Names and values in the order they were given.
+/// An ordered list of names and values.
 pub type Pairs = Vec<(String, String)>;
 
-/// Looks up a name.
+/// Returns the last value given for `name`.
 pub fn get<'a>(pairs: &'a [(String, String)], name: &str) -> Option<&'a str> {
     pairs.iter().rev().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
 }
 
-/// One pair as it is shown.
+/// A serializable view of an `nvpair`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PairView {
-    /// The pair's id.
     pub id: String,
-    /// Its name.
     pub name: String,
-    /// Its value.
     pub value: String,
 }
 
-/// One set as it is shown.
+/// A serializable view of a set of name-value pairs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct SetView {
-    /// The set's id.
     pub id: String,
-    /// Further attributes of the set, such as its score.
+    /// Other attributes of the set, such as `score`.
     pub options: std::collections::BTreeMap<String, String>,
-    /// When the set holds.
+    /// The rule that limits when the set applies.
     pub rule: Option<RuleView>,
     /// The pairs, sorted by name.
     pub nvpairs: Vec<PairView>,
 }
 
 impl SetView {
-    /// Reads a set.
     pub fn of(set: &Element) -> Self {
         let mut nvpairs: Vec<PairView> = set
             .children_named("nvpair")
@@ -62,13 +57,13 @@ impl SetView {
         }
     }
 
-    /// Reads all sets of one kind below an element.
+    /// Reads all child sets of `owner` whose element name is `kind`.
     pub fn all(owner: &Element, kind: &str) -> Vec<Self> {
         owner.children_named(kind).map(Self::of).collect()
     }
 }
 
-/// Returns a value of the first set of a kind below an element.
+/// Returns the first value of `name` in the `kind` sets of `owner`.
 pub fn value<'a>(owner: &'a Element, kind: &'a str, name: &str) -> Option<&'a str> {
     owner
         .children_named(kind)
@@ -77,14 +72,14 @@ pub fn value<'a>(owner: &'a Element, kind: &'a str, name: &str) -> Option<&'a st
         .and_then(|pair| pair.get("value"))
 }
 
-/// Returns pairs in the order of their names. Most commands write new pairs in this order, some as they were given.
+/// Returns the pairs sorted by name.
 pub fn sorted(pairs: &[(String, String)]) -> Pairs {
     let mut sorted = pairs.to_vec();
     sorted.sort();
     sorted
 }
 
-/// Makes a set for an element that is being built.
+/// Builds a set element with the given pairs.
 pub fn new_set(kind: &str, id: &str, pairs: &[(String, String)]) -> Element {
     let mut set = Element::new(kind).with("id", id);
     for (name, value) in pairs {
@@ -98,7 +93,7 @@ pub fn pair_id(set: &str, name: &str) -> String {
     format!("{set}-{}", sanitize_rest(name))
 }
 
-/// Leaves out what may not follow in an id.
+/// Removes the characters that are not allowed after the first character of an id.
 fn sanitize_rest(name: &str) -> String {
     ids::sanitize(&format!("x{name}"))[1..].to_owned()
 }
@@ -107,13 +102,13 @@ fn new_pair(id: &str, name: &str, value: &str) -> Element {
     Element::new("nvpair").with("id", id).with("name", name).with("value", value)
 }
 
-/// Sets values in the first set of a kind below the element `owner`, which is made when it is
-/// missing; an empty value takes the pair away.
+/// Updates the first `kind` set of the element `owner`, creating the set if necessary. An empty
+/// value removes the pair.
 pub fn update(cib: &mut Element, owner: &str, kind: &str, pairs: &[(String, String)]) {
     update_at(cib, owner, kind, pairs, false);
 }
 
-/// As [`update`]; a new set stands in front of everything else.
+/// Like [`update`], but inserts a new set as the first child.
 pub fn update_in_front(cib: &mut Element, owner: &str, kind: &str, pairs: &[(String, String)]) {
     update_at(cib, owner, kind, pairs, true);
 }
@@ -145,8 +140,8 @@ fn update_at(
     update_set(cib, &set_id, pairs, usize::MAX);
 }
 
-/// Sets values in the set with this id; an empty value takes the pair away. Ids of new pairs take
-/// no more than `name_max` characters of the name.
+/// Updates the set with id `set_id`. An empty value removes the pair. The id of a new pair contains
+/// at most `name_max` characters of its name.
 pub fn update_set(cib: &mut Element, set_id: &str, pairs: &[(String, String)], name_max: usize) {
     for (name, value) in pairs {
         let is_it = |pair: &Element| pair.name() == "nvpair" && pair.get("name") == Some(name);

@@ -1,4 +1,4 @@
-//! Operations of resources: what may be said of them, and which ones a new resource gets.
+//! Validates resource operations and generates the default operations of a new resource.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::metadata::AgentMetadata;
 use crate::nvset::{self, Pairs};
 use crate::options::{self, Wanted};
 
-/// What may be said of an operation.
+/// The valid options of an operation.
 pub const OPTIONS: [&str; 12] = [
     "OCF_CHECK_LEVEL",
     "description",
@@ -31,21 +31,23 @@ const ON_FAIL: [&str; 8] =
 const ROLES: [&str; 4] = ["Promoted", "Started", "Stopped", "Unpromoted"];
 const BOOLEANS: [&str; 2] = ["record-pending", "enabled"];
 
-/// What the schema has for them. Pacemaker's other spellings are taken, too, and written like this.
+/// The boolean values listed in error messages. Pacemaker's other spellings are accepted too, and
+/// converted to these.
 const SCHEMA_BOOLEANS: Wanted<'static> =
     Wanted::Words("a boolean value: '0', '1', 'false', 'true'");
 const TIMES: Wanted<'static> = Wanted::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)");
 
-/// Actions of agents that are no operations of resources.
+/// Agent actions that are not configured as resource operations.
 const NO_OPERATIONS: [&str; 5] = ["meta-data", "validate-all", "status", "metadata", "manpage"];
 
-/// Returns the interval an operation has when none is given.
+/// Returns the default interval of an operation.
 fn usual_interval(name: &str) -> &'static str {
     if name == "monitor" { "60s" } else { "0s" }
 }
 
 impl Environment<'_> {
-    /// Brings the configuration to a schema that has what operations ask for.
+    /// Upgrades the CIB schema if an operation uses `on-fail=demote`, and then reports
+    /// `upgrade_message`.
     pub(crate) fn require_schema_for(&mut self, operations: &[Pairs], told: Message) {
         let demotes = |pairs: &Pairs| nvset::get(pairs, "on-fail") == Some("demote");
         if operations.iter().any(demotes) {
@@ -53,7 +55,7 @@ impl Environment<'_> {
         }
     }
 
-    /// Checks operations as somebody typed them.
+    /// Validates operations given by the user.
     pub fn check_operations(
         &mut self,
         operations: &[Pairs],
@@ -66,14 +68,14 @@ impl Environment<'_> {
         }
         self.check_intervals(operations);
         if !self.has_errors() {
-            // pcs leaves this one to the schema
+            // The original pcs leaves `start-delay` to schema validation, so check it last.
             for delay in operations.iter().filter_map(|pairs| nvset::get(pairs, "start-delay")) {
                 self.check_value("start-delay", delay, options::is_timeout(delay), TIMES);
             }
         }
     }
 
-    /// Checks one operation; what is wrong is told in the order in which pcs tells it.
+    /// Validates one operation, and reports problems in the same order as the original pcs.
     fn check_operation(&mut self, operation: &Pairs, known: &[String], force: bool) {
         self.check_names(
             operation.iter().map(|(name, _)| name.as_str()),
@@ -114,13 +116,13 @@ impl Environment<'_> {
         }
     }
 
-    /// No two operations of one name may have one interval.
+    /// Reports operations that have the same name and interval.
     fn check_intervals(&mut self, operations: &[Pairs]) {
         let mut seen: BTreeMap<(String, String), Vec<String>> = BTreeMap::new();
         for operation in operations {
             let name = nvset::get(operation, "name").unwrap_or_default();
             let interval = nvset::get(operation, "interval").unwrap_or(usual_interval(name));
-            // what is no time is the same only when it is written alike
+            // Invalid intervals are compared as text.
             let time =
                 options::seconds(interval).map_or_else(|| interval.to_owned(), |s| s.to_string());
             seen.entry((name.to_owned(), time)).or_default().push(interval.to_owned());
@@ -136,8 +138,8 @@ impl Environment<'_> {
     }
 }
 
-/// Lists the operations an agent knows. Starting and stopping a fence device is the cluster's affair, so its agent does
-/// not name them.
+/// Returns the operations that an agent supports. Adds `start` and `stop` for fence agents, which
+/// omit them because the cluster implements them.
 pub fn operation_names(metadata: &AgentMetadata) -> Vec<String> {
     let mut names: Vec<String> =
         metadata.actions.iter().map(|action| action.name.clone()).collect();
@@ -151,7 +153,7 @@ pub fn operation_names(metadata: &AgentMetadata) -> Vec<String> {
     names
 }
 
-/// Returns the operations an agent advises.
+/// Returns the operations that an agent's metadata recommends.
 fn advised(metadata: &AgentMetadata, stonith: bool) -> Vec<Pairs> {
     metadata
         .actions
@@ -179,8 +181,8 @@ fn advised(metadata: &AgentMetadata, stonith: bool) -> Vec<Pairs> {
         .collect()
 }
 
-/// Returns the operations that a new resource has when nobody names any, in the agent's order, and which intervals of
-/// monitors were changed, and to what.
+/// Returns the default operations of a new resource in metadata order, and the adjusted monitor
+/// intervals as `(old, new)`.
 pub fn usual(metadata: &AgentMetadata, stonith: bool) -> (Vec<Pairs>, Vec<(String, String)>) {
     let mut all = advised(metadata, stonith);
     if !all.iter().any(|pairs| nvset::get(pairs, "name") == Some("monitor")) {
@@ -191,9 +193,10 @@ pub fn usual(metadata: &AgentMetadata, stonith: bool) -> (Vec<Pairs>, Vec<(Strin
     (all, changed)
 }
 
-/// Completes the operations of a new resource: those somebody typed, those the agent advises
-/// beside them (`with_advised`; without it only its monitors), and always a monitor. Says which
-/// intervals of monitors were changed, and to what.
+/// Returns the operations of a new resource, and the adjusted monitor intervals as `(old, new)`.
+///
+/// Adds the agent's recommended operations to the user's `typed` ones, or only the recommended
+/// monitors if `with_advised` is `false`. The result always contains a monitor.
 pub fn complete(
     typed: &[Pairs],
     metadata: Option<&AgentMetadata>,
@@ -224,7 +227,8 @@ pub fn complete(
     (all, changed)
 }
 
-/// An advised operation gives way by a second when another one has its interval.
+/// Increases the interval of each recommended operation by whole seconds until it is unique. The
+/// first `typed` operations are the user's and stay unchanged.
 fn distinct_intervals(all: &mut [Pairs], typed: usize) -> Vec<(String, String)> {
     let mut changed = Vec::new();
     let mut seen: Vec<(String, u64)> = Vec::new();
@@ -248,7 +252,7 @@ fn distinct_intervals(all: &mut [Pairs], typed: usize) -> Vec<(String, String)> 
     changed
 }
 
-/// Builds an `<op>` for a resource; `taken` are ids of elements that are being built beside it.
+/// Builds an `<op>` element. `taken` holds the ids of new elements that are not in the CIB yet.
 pub fn build(cib: &Element, resource: &str, operation: &Pairs, taken: &mut Vec<String>) -> Element {
     let get = |name: &str| nvset::get(operation, name);
     let name = get("name").unwrap_or_default();

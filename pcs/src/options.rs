@@ -1,4 +1,4 @@
-//! Checks of options and their values that many commands share.
+//! Validation of option names and values, shared by many commands.
 
 use crate::environment::Environment;
 use crate::message::Message;
@@ -6,12 +6,12 @@ use crate::report::Report;
 
 pub use model::is_true;
 
-/// Says whether a text is a time interval as pcs accepts it: `1`, `2s`, `3min`, `4h`.
+/// Returns `true` if `text` is a valid time interval, such as `1`, `2s`, `3min` or `4h`.
 pub fn is_timeout(text: &str) -> bool {
     seconds(text).is_some()
 }
 
-/// Returns the length in seconds of a time interval as pcs accepts it.
+/// Parses a time interval and returns it in seconds.
 pub fn seconds(text: &str) -> Option<u64> {
     let unit = text.trim_start_matches(|c: char| c.is_ascii_digit());
     if !matches!(unit, "" | "s" | "sec" | "m" | "min" | "h" | "hr") {
@@ -20,38 +20,39 @@ pub fn seconds(text: &str) -> Option<u64> {
     text.parse::<model::Interval>().ok().map(|interval| interval.0 / 1000)
 }
 
-/// Says whether a text is a score.
+/// Returns `true` if `text` is a valid score.
 pub fn is_score(text: &str) -> bool {
     model::Score::is_exact(text)
 }
 
-/// Says whether a text is a truth value for Pacemaker.
+/// Returns `true` if `text` is a Pacemaker boolean.
 pub fn is_boolean(text: &str) -> bool {
     model::read_boolean(text).is_some()
 }
 
-/// Writes a truth value for Pacemaker as the schema has them; anything else as it stands.
+/// Converts a Pacemaker boolean to a spelling that the schema allows. Other text is returned
+/// unchanged.
 pub fn schema_boolean(text: &str) -> String {
-    // the schema has the two digits, too
+    // The schema also allows `0` and `1`, so keep them.
     let word = model::read_boolean(text).filter(|_| !matches!(text, "0" | "1"));
     word.map_or_else(|| text.to_owned(), |word| word.to_string())
 }
 
-/// What a value must be.
+/// A description of the valid values of an option, for error messages.
 #[derive(Clone, Copy, Debug)]
 pub enum Wanted<'a> {
-    /// One of these.
+    /// A list of the valid values.
     Choice(&'a [&'a str]),
-    /// This, in words.
+    /// A free-text description.
     Words(&'a str),
 }
 
-/// A truth value for Pacemaker.
+/// The description of a Pacemaker boolean.
 pub const BOOLEANS: Wanted<'static> = Wanted::Words(
     "a pacemaker boolean value: '0', '1', 'false', 'n', 'no', 'off', 'on', 'true', 'y', 'yes'",
 );
 
-/// Makes the message about a bad value.
+/// Creates the message for an invalid option value.
 pub fn bad_value(name: &str, value: &str, wanted: Wanted<'_>) -> Message {
     let (choices, words) = match wanted {
         Wanted::Choice(choices) => (choices.iter().map(|c| (*c).to_owned()).collect(), None),
@@ -60,14 +61,15 @@ pub fn bad_value(name: &str, value: &str, wanted: Wanted<'_>) -> Message {
     Message::InvalidOptionValue { name: name.into(), value: value.into(), choices, words }
 }
 
-/// Says which of `known` somebody meant who wrote `word`; none when nothing is near.
+/// Returns the entry of `known` that is most similar to `word`, if any is close.
 pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<String> {
     model::nearest(word, known).map(str::to_owned)
 }
 
 impl Environment<'_> {
-    /// Reports names that are not allowed, all in one message. `force`: none when it can't be
-    /// overridden, else whether it is.
+    /// Reports all unknown option names in one message. Returns `true` if there are none.
+    ///
+    /// `force` is `None` if the error cannot be overridden, and otherwise the state of `--force`.
     pub fn check_names<'n>(
         &mut self,
         names: impl IntoIterator<Item = &'n str>,
@@ -99,7 +101,7 @@ impl Environment<'_> {
         false
     }
 
-    /// Reports options that must be there and are not, all in one message.
+    /// Reports all missing required options in one message.
     pub fn check_required(&mut self, missing: Vec<String>, kind: &str, force: Option<bool>) {
         if missing.is_empty() {
             return;
@@ -111,7 +113,7 @@ impl Environment<'_> {
         });
     }
 
-    /// Reports a value that is not what it must be.
+    /// Reports an invalid value unless `good` is `true`.
     pub fn check_value(&mut self, name: &str, value: &str, good: bool, wanted: Wanted<'_>) {
         if !good {
             self.error(bad_value(name, value, wanted));

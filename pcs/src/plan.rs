@@ -1,4 +1,4 @@
-//! What a change of the document would make the cluster do, by the scheduler's own word.
+//! Predicts the effects of a CIB change by running the scheduler.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,46 +11,42 @@ use serde::Serialize;
 
 use crate::plan_time::{self, Timing};
 
-/// How an element of the configuration changes.
+/// The kind of change to a configuration element.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Fate {
-    /// It comes into being.
     Created,
-    /// It or what it says changes.
+    /// The element's attributes, contents or parent changed.
     Changed,
-    /// It goes.
     Removed,
 }
 
-/// An element of the configuration that changes.
+/// A change to one configuration element.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ElementChange {
-    /// How.
+    /// The kind of change.
     pub fate: Fate,
-    /// Its tag.
+    /// The XML element name.
     pub element: String,
-    /// Its id.
     pub id: String,
-    /// `name=value`, of a name-value pair. Secrets are masked.
+    /// For an `nvpair`, the text `name=value` with secrets masked.
     pub value: Option<String>,
 }
 
-/// Something that the cluster would do.
+/// An action that the cluster would take.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Consequence {
-    /// `Start`, `Stop`, `Move`, `Promote`, `Fence (reboot)`, …
+    /// The action, such as `Start`, `Stop`, `Move`, `Promote` or `Fence (reboot)`.
     pub verb: String,
-    /// The resource, or the node of a fencing.
+    /// The resource, or the node to fence.
     pub subject: String,
-    /// Nodes and roles.
+    /// The nodes and roles involved.
     pub details: String,
-    /// Why.
     pub reason: Option<String>,
-    /// It can't be done now.
+    /// `true` if the action cannot run at present.
     pub blocked: bool,
-    /// For how many milliseconds the resource is away, by the times its operations took before;
-    /// none when it does not come back, or nobody knows.
+    /// The resource's downtime, estimated from past operations. `None` if the resource is not
+    /// restarted or the durations are unknown.
     pub down_ms: Option<u64>,
 }
 
@@ -60,22 +56,22 @@ impl Consequence {
     }
 }
 
-/// One step of a command: a change, and what the cluster does until it is at rest again.
+/// One step of a command: a CIB change and the cluster's actions until it is idle again.
 #[derive(Clone, Debug, Serialize)]
 pub struct Stage {
-    /// What changes in the configuration.
+    /// The changes to the configuration.
     pub configuration: Vec<ElementChange>,
-    /// What the cluster would do because of it.
+    /// The actions that the change causes.
     pub actions: Vec<Consequence>,
-    /// What it is about to do with or without the change.
+    /// The actions that are planned with or without the change.
     pub anyway: Vec<Consequence>,
-    /// What it is about to do, and would not do after the change.
+    /// The currently planned actions that the change cancels.
     pub prevented: Vec<Consequence>,
-    /// What the scheduler warns of after the change and not before.
+    /// The scheduler warnings that the change introduces.
     pub warnings: Vec<String>,
-    /// How long all of it takes, by what the histories know.
+    /// The duration of the transition, estimated from the operation history.
     pub time: Timing,
-    /// Whether any node is online; without one nothing is ever done.
+    /// `true` if any node is online. Otherwise no action can run.
     pub any_node_online: bool,
     /// The transition graph after the change.
     #[serde(skip)]
@@ -83,14 +79,15 @@ pub struct Stage {
 }
 
 impl Stage {
-    /// Tells whether the cluster would do nothing because of the change.
+    /// Returns `true` if the change neither causes nor cancels any action.
     pub fn is_quiet(&self) -> bool {
         self.actions.is_empty() && self.prevented.is_empty()
     }
 }
 
-/// What the cluster would do with a document as it is: one half of a plan, and a whole run of the
-/// scheduler, which needs nothing of the other half.
+/// The scheduler's result for the unchanged CIB, against which a change is compared.
+///
+/// It can be computed in parallel with the result for the changed CIB.
 #[derive(Debug)]
 pub struct Outlook {
     actions: Vec<Consequence>,
@@ -98,20 +95,20 @@ pub struct Outlook {
 }
 
 impl Outlook {
-    /// Asks the scheduler.
+    /// Runs the scheduler on `document`.
     pub fn of(document: &Element, now: WallTime, options: &pengine::Options) -> Self {
         let told = explain_into(document, now, options, About::Actions, ());
         let actions = consequences(&told, &plan_time::Schedule::default());
         Self { actions, messages: told.plan.report.messages }
     }
 
-    /// Returns what the cluster would do.
+    /// Returns the planned actions.
     pub fn into_actions(self) -> Vec<Consequence> {
         self.actions
     }
 }
 
-/// Works out what a change of the document leads to.
+/// Computes the effects of changing the CIB from `before` to `after`.
 pub fn stage(
     before: &Element,
     after: &Element,
@@ -123,8 +120,8 @@ pub fn stage(
     })
 }
 
-/// As [`stage`]; `outlook` is asked last for what happens without the change, so that it can be
-/// worked out at the same time.
+/// Like [`stage`], but gets the result for `before` from `baseline`. That closure is called last,
+/// so the caller can compute its result in parallel.
 pub fn stage_after(
     before: &Element,
     after: &Element,
@@ -185,12 +182,12 @@ fn consequences<Graph>(
         .collect()
 }
 
-/// The id of an element; what only refers to another one has none of its own.
+/// Returns an element's id, or `None` if the element is only a reference.
 fn own_id(element: &Element) -> Option<&str> {
     element.id().filter(|_| !matches!(element.name(), "obj_ref" | "resource_ref"))
 }
 
-/// Elements with ids, each with the id of the nearest one around it.
+/// Elements by id, each with the id of its nearest ancestor that has one.
 type Identified<'a> = BTreeMap<&'a str, (&'a Element, Option<&'a str>)>;
 
 fn collect<'a>(element: &'a Element, around: Option<&'a str>, found: &mut Identified<'a>) {
@@ -201,8 +198,8 @@ fn collect<'a>(element: &'a Element, around: Option<&'a str>, found: &mut Identi
     element.children().for_each(|child| collect(child, id.or(around), found));
 }
 
-/// Collects what is in two elements that stand in the same place, but for what both share: most of
-/// a document is not even copied for a change.
+/// Collects the elements of two corresponding subtrees into `old` and `new`. Skips shared children,
+/// which make up most of a copy-on-write CIB.
 fn collect_apart<'a>(
     (before, after): (&'a Element, &'a Element),
     around: Option<&'a str>,
@@ -231,13 +228,14 @@ fn collect_apart<'a>(
     added.into_iter().for_each(|child| collect(child, around, new));
 }
 
-/// Returns the children of one element that are not the very same in the other one.
+/// Returns the children of `element` that are not shared with `other`, compared by pointer.
 fn unshared<'a>(element: &'a Element, other: &Element) -> Vec<&'a Element> {
     let shared: BTreeSet<*const Element> = other.children().map(std::ptr::from_ref).collect();
     element.children().filter(|child| !shared.contains(&std::ptr::from_ref(*child))).collect()
 }
 
-/// Returns which elements of the configuration differ; of what is new or gone the outermost only.
+/// Returns the changed configuration elements. For a created or removed subtree, lists only its
+/// root.
 pub fn differences(before: &Element, after: &Element, masking: &Masking<'_>) -> Vec<ElementChange> {
     let (mut old, mut new) = (Identified::new(), Identified::new());
     match (before.child("configuration"), after.child("configuration")) {
@@ -280,15 +278,15 @@ pub fn differences(before: &Element, after: &Element, masking: &Masking<'_>) -> 
     changes
 }
 
-/// What an element says beside its attributes and the elements that have ids of their own.
+/// Returns the XML of the children that have no id of their own.
 fn bare(element: &Element) -> Vec<String> {
     element.children().filter(|child| own_id(child).is_none()).map(Element::to_xml).collect()
 }
 
-/// Returns the elements with ids around an element, the outermost first.
+/// Returns the ancestors of an element that have ids, outermost first.
 fn ancestors<'a>(known: &Identified<'a>, id: &str) -> Vec<&'a Element> {
     let around = |id: &str| known.get(known.get(id)?.1?).map(|(element, _)| *element);
-    // An invalid document may repeat an id, and the chain would then never end.
+    // Limit the length, because a duplicate id in an invalid CIB could make the chain endless.
     let chain =
         std::iter::successors(around(id), |element| around(element.id()?)).take(known.len());
     let mut ancestors: Vec<_> = chain.collect();
@@ -330,7 +328,7 @@ mod tests {
         assert!(differences(&after, &after).is_empty());
     }
 
-    /// What two documents share is not looked at, and nothing is missed for it.
+    /// Skipping shared subtrees must not hide any change.
     #[test]
     fn a_changed_copy_differs_as_two_documents_do() {
         let before = cib::parse(
@@ -367,7 +365,7 @@ mod tests {
             found,
             [
                 (Fate::Removed, "m"),
-                // by its list of operations, which has no id
+                // `a` counts as changed because its `operations` element, which has no id, changed.
                 (Fate::Changed, "a"),
                 (Fate::Changed, "c"),
                 (Fate::Created, "p")

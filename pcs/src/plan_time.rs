@@ -1,38 +1,38 @@
-//! How long a transition takes, by the times that operations took before.
+//! Estimates the duration of a transition from the durations of past operations.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use serde::Serialize;
 
-/// How long something takes.
+/// The estimated duration of a transition.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Timing {
-    /// Milliseconds along the longest chain of operations that wait for each other.
+    /// The length of the critical path in milliseconds.
     pub ms: u64,
-    /// Operations whose time nobody knows: `stop of db on node1`.
+    /// The operations of unknown duration, such as `stop of db on node1`.
     pub unknown: Vec<String>,
 }
 
-/// Times of the operations of a transition, from all histories of a document.
+/// Past operation durations in milliseconds, from the status section of a CIB.
 #[derive(Debug, Default)]
 pub struct Times<'a> {
-    /// (resource, operation, node)
+    /// The duration by resource, operation and node.
     here: BTreeMap<(&'a str, &'a str, &'a str), u64>,
-    /// (resource, operation), the longest of all nodes
+    /// The longest duration on any node, by resource and operation.
     anywhere: BTreeMap<(&'a str, &'a str), u64>,
-    /// (agent, operation), the longest of all resources
+    /// The longest duration for any resource, by agent and operation.
     agent: BTreeMap<(Agent<'a>, &'a str), u64>,
 }
 
-/// Class, provider and type.
+/// An agent's class, provider and type.
 type Agent<'a> = [&'a str; 3];
 
 fn agent_of(element: &Element) -> Agent<'_> {
     ["class", "provider", "type"].map(|name| element.get(name).unwrap_or_default())
 }
 
-/// The name of a resource without the number of an instance.
+/// Returns a resource id without its clone instance number.
 fn base(id: &str) -> &str {
     match id.rsplit_once(':') {
         Some((base, number)) if number.chars().all(|c| c.is_ascii_digit()) => base,
@@ -41,8 +41,8 @@ fn base(id: &str) -> &str {
 }
 
 impl<'a> Times<'a> {
-    /// Reads the histories of what a transition graph deals with, and of all that has the same
-    /// agents.
+    /// Reads the operation history of the resources in `graph`, and of other resources that use the
+    /// same agents.
     pub fn of(document: &'a Element, graph: &Element) -> Self {
         let mut times = Self::default();
         let dealt_with: Vec<&Element> =
@@ -76,11 +76,11 @@ impl<'a> Times<'a> {
         let Some(ms) = entry.get("exec-time").and_then(|text| text.parse::<u64>().ok()) else {
             return;
         };
-        // what was only played on paper took no time
+        // Simulated operations have no real duration.
         if entry.get("crm-debug-origin") == Some("crm_simulate") {
             return;
         }
-        // what failed may have taken any time, and what is under way none yet
+        // Failed and pending operations have no meaningful duration.
         if entry.get("op-status").is_some_and(|status| status != "0") {
             return;
         }
@@ -93,8 +93,8 @@ impl<'a> Times<'a> {
         *of_agent = ms.max(*of_agent);
     }
 
-    /// Returns how long an operation takes: as last time there, else on any node, else as long as
-    /// it took another resource of the same agent.
+    /// Returns the expected duration of an operation. Prefers the last run on the same node, then
+    /// runs on other nodes, then other resources with the same agent.
     fn get(&self, id: &str, agent: Agent<'_>, operation: &str, node: &str) -> Option<u64> {
         let id = base(id);
         self.here
@@ -105,7 +105,7 @@ impl<'a> Times<'a> {
     }
 }
 
-/// The actions of a transition graph.
+/// Returns the actions of a transition graph.
 fn actions(graph: &Element) -> impl Iterator<Item = &Element> {
     graph
         .children_named("synapse")
@@ -118,22 +118,23 @@ struct Operation {
     id: String,
     resource: String,
     task: String,
-    /// None when nobody knows; that counts as no time, and is told.
+    /// The duration, or `None` if it is unknown. An unknown duration counts as 0 and is listed in
+    /// `Timing::unknown`.
     ms: Option<u64>,
     what: String,
     inputs: Vec<String>,
 }
 
-/// When which operation of a graph begins and ends, if all that can go on at once does.
+/// The start and end time of each operation in a transition graph, assuming unlimited parallelism.
 #[derive(Debug, Default)]
 pub struct Schedule {
     operations: Vec<Operation>,
-    /// Begin and end by the action's number.
+    /// The start and end in milliseconds, by action id.
     spans: BTreeMap<String, (u64, u64)>,
 }
 
 impl Schedule {
-    /// Reads a transition graph.
+    /// Computes the schedule of a transition graph.
     pub fn of(graph: &Element, times: &Times<'_>) -> Self {
         let mut operations = Vec::new();
         for synapse in graph.children_named("synapse") {
@@ -152,7 +153,7 @@ impl Schedule {
         schedule
     }
 
-    /// Works out begins and ends, each operation after all it waits for.
+    /// Computes the spans. Each operation starts when all its inputs have ended.
     fn spread(&mut self) {
         let known: BTreeSet<&str> = self.operations.iter().map(|o| o.id.as_str()).collect();
         let mut left: Vec<&Operation> = self.operations.iter().collect();
@@ -171,7 +172,8 @@ impl Schedule {
                 spans.insert(operation.id.clone(), (begin, end));
                 false
             });
-            // nothing left, or nothing but a cycle, which takes no time as it is never done
+            // If there is no progress, the remaining operations depend on a cycle and would never
+            // run.
             if left.is_empty() || left.len() == before {
                 break;
             }
@@ -179,7 +181,7 @@ impl Schedule {
         self.spans = spans;
     }
 
-    /// Returns how long all of it takes.
+    /// Returns the total duration.
     pub fn timing(&self) -> Timing {
         let unknown: BTreeSet<String> =
             self.operations.iter().filter(|o| o.ms.is_none()).map(|o| o.what.clone()).collect();
@@ -189,8 +191,8 @@ impl Schedule {
         }
     }
 
-    /// Returns for how long a resource is away: from where its stop begins until its start ends.
-    /// None when it does not both stop and start, or one of the times is not known.
+    /// Returns a resource's downtime, from the beginning of its stop to the end of its start.
+    /// Returns `None` if either operation is missing or has an unknown duration.
     pub fn down_ms(&self, resource: &str) -> Option<u64> {
         let of = |tasks: &'static [&'static str]| {
             self.operations
@@ -217,7 +219,8 @@ fn operation(action: &Element, inputs: Vec<String>, times: &Times<'_>) -> Operat
     let is_quick = matches!(task.as_str(), "cancel" | "delete" | "clear_failcount" | "notify");
     let ms = match action.name() {
         "rsc_op" if is_quick => Some(0),
-        // the first of the recurring ones is the last thing a transition waits for, and harmless
+        // Nothing waits for the first run of a recurring monitor, so an unknown duration is not
+        // worth reporting.
         "rsc_op" if task == "monitor" => {
             Some(times.get(&resource, agent, &task, &node).unwrap_or(0))
         }

@@ -1,4 +1,4 @@
-//! Properties of the cluster.
+//! Cluster properties.
 
 use cib::Element;
 
@@ -10,21 +10,21 @@ use crate::nvset::{self, Pairs, SetView};
 use crate::options::{self, Wanted};
 use crate::report::Outcome;
 
-/// The set of properties pcs and Pacemaker write.
+/// The id of the default property set.
 pub const DEFAULT_SET: &str = "cib-bootstrap-options";
 
-/// Properties the cluster sets by itself.
+/// The properties that the cluster sets itself.
 pub const GENERATED: [&str; 5] =
     ["cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"];
 
-/// Properties that Pacemaker does not have. A list of what is allowed leaves them out, so that it is the one
-/// scripts know; `pcs property describe` tells of them.
+/// The properties that only Systole has. Error messages omit them from the list of allowed names,
+/// so that the list matches the original pcs. `pcs property describe` does show them.
 const OWN: [&str; 1] = ["fencing-limit"];
 
-/// Ids of properties take this much of the name.
+/// The maximum number of characters of a property name that are used in its id.
 const ID_NAME_MAX: usize = 20;
 
-/// Returns the sets of properties as they are shown.
+/// Returns all property sets.
 pub fn sets(cib: &Element) -> Vec<SetView> {
     cib.at(&["configuration", "crm_config"])
         .map(|config| SetView::all(config, "cluster_property_set"))
@@ -36,7 +36,7 @@ pub fn value<'a>(cib: &'a Element, name: &str) -> Option<&'a str> {
     nvset::value(cib.at(&["configuration", "crm_config"])?, "cluster_property_set", name)
 }
 
-/// Warns that nothing looks at what resources use and nodes offer.
+/// Warns if the placement strategy ignores utilization.
 pub fn warn_of_utilization(env: &mut Environment<'_>) {
     let strategy = value(&env.cib, "placement-strategy").unwrap_or("default");
     if !["balanced", "minimal", "utilization"].contains(&strategy) {
@@ -44,7 +44,7 @@ pub fn warn_of_utilization(env: &mut Environment<'_>) {
     }
 }
 
-/// Returns the properties people may set.
+/// Returns the properties that users may set.
 pub fn settable(env: &Environment<'_>) -> Vec<Parameter> {
     let mut all = env.agents.options(OptionClass::Cluster);
     all.retain(|p| !GENERATED.contains(&p.name.as_str()) && !p.generated);
@@ -52,21 +52,18 @@ pub fn settable(env: &Environment<'_>) -> Vec<Parameter> {
     all
 }
 
-/// What guards the nodes beside fence devices: `stonith-watchdog-timeout` must fit to that.
+/// The SBD mode of the cluster, which determines the valid values of `stonith-watchdog-timeout`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sbd {
-    /// No sbd daemon.
+    /// SBD is disabled.
     Off,
-    /// A watchdog alone: the others wait for its time.
+    /// Diskless SBD. Other nodes wait for the watchdog timeout to know that a node is off.
     Watchdog,
-    /// A watchdog and disks for mailboxes.
+    /// SBD with a watchdog and shared disks.
     Disks,
 }
 
-/// Sets properties; an empty value takes a property away.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Sets properties. An empty value removes the property.
 pub fn set(env: &mut Environment<'_>, pairs: &Pairs, force: bool, sbd: Sbd) -> Outcome {
     let set_id = set_id(&env.cib);
     let known = settable(env);
@@ -119,12 +116,12 @@ fn check_removed(env: &mut Environment<'_>, removed: &[&str], set_id: &str, forc
     }
 }
 
-/// Returns the names of properties that a message lists.
+/// Returns the property names to list as allowed in error messages.
 fn listed(known: &[Parameter]) -> Vec<&str> {
     known.iter().map(|p| p.name.as_str()).filter(|name| !OWN.contains(name)).collect()
 }
 
-/// What the cluster sets by itself is not to be touched, not even with force.
+/// Rejects changes to the properties that the cluster sets itself, even with `--force`.
 fn check_forbidden<'n>(
     env: &mut Environment<'_>,
     names: impl Iterator<Item = &'n str>,
@@ -149,7 +146,7 @@ fn check_values(env: &mut Environment<'_>, given: &Pairs, known: &[Parameter], f
     }
 }
 
-/// Says what is wrong with the value of a property, if anything is.
+/// Returns an error message if `value` is invalid for the property.
 fn bad_value(parameter: &Parameter, value: &str) -> Option<Message> {
     let (good, wanted) = match parameter.kind.as_str() {
         "boolean" => (

@@ -1,4 +1,4 @@
-//! Sets and operations that stand at another resource, which `id-ref` names.
+//! Resolves `id-ref` references to the attribute sets and operations of other resources.
 
 use std::borrow::Cow;
 
@@ -6,14 +6,14 @@ use cib::Element;
 
 use crate::ids;
 
-/// What a resource may take from elsewhere.
+/// The child elements of a resource that can be `id-ref` references.
 const PARTS: [&str; 4] = ["instance_attributes", "meta_attributes", "utilization", "operations"];
 
 fn target<'a>(cib: &'a Element, element: &Element) -> Option<&'a Element> {
     cib.find_id(element.get("id-ref")?)
 }
 
-/// Returns an element with what it refers to in place of the references, to be read.
+/// Returns `element` with its references replaced by their targets. The result is for reading only.
 pub fn resolved<'a>(cib: &Element, element: &'a Element) -> Cow<'a, Element> {
     if !element.descendants().any(|part| part.get("id-ref").is_some()) {
         return Cow::Borrowed(element);
@@ -32,7 +32,8 @@ pub fn resolved<'a>(cib: &Element, element: &'a Element) -> Cow<'a, Element> {
     Cow::Owned(whole)
 }
 
-/// Gives a resource copies of its own of what it refers to, so that a change counts for it, and for it alone.
+/// Replaces a resource's references with copies of their targets, so that a later change affects
+/// only this resource.
 pub fn write_out(cib: &mut Element, owner: &str) {
     let Some(element) = cib.find_id(owner) else { return };
     let refers = |part: &Element| PARTS.contains(&part.name()) && part.get("id-ref").is_some();
@@ -51,7 +52,7 @@ pub fn write_out(cib: &mut Element, owner: &str) {
     }
 }
 
-/// Gives an element and all in it ids that begin with the owner's.
+/// Prefixes the ids of an element and its descendants with the id `owner`.
 fn rename(cib: &Element, element: &mut Element, owner: &str) {
     if let Some(id) = element.id() {
         let id = ids::free(cib, &format!("{owner}-{id}"));

@@ -1,4 +1,4 @@
-//! Remote nodes and guest nodes: resources that are nodes.
+//! Adds and removes remote nodes and guest nodes.
 
 use cib::Element;
 
@@ -12,7 +12,7 @@ use crate::report::{Failed, Outcome};
 use crate::resource::create::{self, Request};
 use crate::{node, resource};
 
-/// What has to be done on hosts by somebody else when a document is no running cluster's.
+/// If the CIB is a file, reports the steps that the user must perform on the hosts manually.
 fn tell_about_hosts(env: &mut Environment<'_>, hosts: &[String], coming: bool) {
     if env.live {
         return;
@@ -41,7 +41,7 @@ pub(crate) fn names(cib: &Element) -> Vec<String> {
     node::remotes(cib).into_iter().chain(guests).collect()
 }
 
-/// Addresses under which remote and guest nodes are reached: their names, where they have no other.
+/// Returns the addresses of all remote and guest nodes. A node's address defaults to its name.
 pub fn addresses(cib: &Element) -> Vec<String> {
     resource::primitives(cib)
         .filter_map(|primitive| {
@@ -55,9 +55,9 @@ pub fn addresses(cib: &Element) -> Vec<String> {
         .collect()
 }
 
-/// Reports that the name or the address of a guest node that is to be belongs to another one.
+/// Reports an error if the name or address of a new node is already in use.
 pub(crate) fn check_free(env: &mut Environment<'_>, name: Option<&str>, address: Option<&str>) {
-    // A guest node without an address is reached under its name.
+    // A guest node without an address uses its name as the address.
     let is_address =
         |name: &str| address.is_none() && addresses(&env.cib).iter().any(|a| a == name);
     let is_taken = |name: &&str| {
@@ -86,10 +86,7 @@ fn begin(env: &mut Environment<'_>, name: &str, address: Option<&str>) -> String
     }
 }
 
-/// Adds a remote node: a resource that connects to it.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Adds a remote node by creating its connection resource.
 pub fn add_remote(
     env: &mut Environment<'_>,
     name: &str,
@@ -97,7 +94,7 @@ pub fn add_remote(
     request: &Request,
 ) -> Outcome {
     let address = begin(env, name, address);
-    // that the address has a place of its own is said whatever the name is
+    // The `server` option is invalid here. Report that even if the name causes other errors.
     let placed_twice = nvset::get(&request.parameters, "server").is_some();
     let refused =
         if placed_twice { create::create_remote(env, name, &address, request) } else { Ok(()) };
@@ -126,10 +123,7 @@ pub fn add_remote(
 
 const GUEST_OPTIONS: [&str; 3] = ["remote-addr", "remote-connect-timeout", "remote-port"];
 
-/// Makes a guest node out of a resource.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Turns a resource into a guest node.
 pub fn add_guest(env: &mut Environment<'_>, name: &str, id: &str, typed: &Pairs) -> Outcome {
     begin_guest(env, name, typed);
     env.check_names(typed.iter().map(|(n, _)| n.as_str()), &GUEST_OPTIONS, "guest", None);
@@ -188,18 +182,15 @@ fn purge(env: &mut Environment<'_>, names: &[String]) {
     env.section("nodes").retain_children(|node| !remote(node));
 }
 
-/// Refuses to remove several nodes that one name or address stands for, unless that is wanted.
+/// Reports a forceable error if `text` matches more than one node.
 fn check_one_match(env: &mut Environment<'_>, text: &str, resources: Vec<String>, force: bool) {
     if resources.len() > 1 {
         env.forceable(Message::SeveralNodesMatch { node: text.into(), resources }, force);
     }
 }
 
-/// Removes a remote node, named by its name or its address. Where one node's name is another one's
-/// address, both match, and `force` removes both.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Removes the remote node whose name or address is `text`. If several nodes match, fails unless
+/// `force` is set, which removes them all.
 pub fn remove_remote(env: &mut Environment<'_>, text: &str, force: bool) -> Outcome {
     if !env.live {
         env.warn(Message::NotStoppedBeforeDelete);
@@ -229,11 +220,8 @@ pub fn remove_remote(env: &mut Environment<'_>, text: &str, force: bool) -> Outc
     Ok(())
 }
 
-/// Makes a guest node an ordinary resource again; named by its name, its address or its resource.
-/// Where these differ for several nodes, all of them match, and `force` changes all.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Turns a guest node back into an ordinary resource. `text` is the node's name, address or
+/// resource id. If several nodes match, fails unless `force` is set, which changes them all.
 pub fn remove_guest(env: &mut Environment<'_>, text: &str, force: bool) -> Outcome {
     let mut found: Vec<(String, String)> = resource::primitives(&env.cib)
         .filter_map(|p| {

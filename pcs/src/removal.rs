@@ -1,4 +1,4 @@
-//! Taking elements out of a document with everything that makes no sense without them.
+//! Removes CIB elements together with the elements that depend on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,10 +9,10 @@ use crate::message::Message;
 use crate::removal_text::References;
 use crate::resource;
 
-/// Attributes of constraints that name a resource the constraint can't do without.
+/// The constraint attributes that refer to a resource.
 const RESOURCE_ATTRIBUTES: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
 
-/// What goes, and what else goes with it.
+/// A planned removal: the requested elements, their dependants, and the references to them.
 #[derive(Clone, Debug, Default)]
 pub struct Removal {
     asked: BTreeSet<String>,
@@ -21,7 +21,7 @@ pub struct Removal {
     references: BTreeMap<String, BTreeMap<&'static str, BTreeSet<String>>>,
 }
 
-/// Returns what people call this kind of element, for those that can be removed.
+/// Returns the name of an element's kind for messages, or `None` if that kind cannot be removed.
 pub fn kind(element: &Element) -> Option<&'static str> {
     Some(match element.name() {
         "primitive" => "Resource",
@@ -48,7 +48,7 @@ fn is_constraint(element: &Element) -> bool {
     matches!(element.name(), "rsc_location" | "rsc_colocation" | "rsc_order" | "rsc_ticket")
 }
 
-/// Visits elements with the one that holds them.
+/// Calls `visit` with each element and its parent, recursively.
 fn walk<'a>(
     element: &'a Element,
     holder: Option<&'a Element>,
@@ -61,7 +61,7 @@ fn walk<'a>(
 }
 
 impl Removal {
-    /// Finds out what goes when these elements go.
+    /// Computes everything that must be removed along with `ids`.
     pub fn plan(cib: &Element, ids: &[String]) -> Self {
         let mut removal = Self {
             asked: ids.iter().cloned().collect(),
@@ -84,7 +84,7 @@ impl Removal {
         id.is_some_and(|id| self.gone.contains(id))
     }
 
-    /// Adds what can't stay without what goes already.
+    /// Adds the elements that directly depend on those already marked for removal.
     fn spread(&mut self, configuration: &Element) {
         let mut more: Vec<&str> = Vec::new();
         walk(configuration, None, &mut |element, holder| {
@@ -92,7 +92,8 @@ impl Removal {
             if self.gone.contains(id) || kind(element).is_none() {
                 return;
             }
-            // a reference or a role in ACLs carries the id of what it names
+            // Only resources are added for being inside a removed parent, because a reference has
+            // the id of its target.
             let inside = holder.is_some_and(|h| kind(h).is_some() && self.goes(h.id()));
             if (inside && resource::is_resource(element)) || self.makes_no_sense(element) {
                 more.push(id);
@@ -171,12 +172,12 @@ impl Removal {
         }
     }
 
-    /// Returns the ids of all resources that go, sorted.
+    /// Returns the sorted ids of all resources to be removed.
     pub fn resources(&self, cib: &Element) -> Vec<String> {
         self.gone.iter().filter(|id| resource::find(cib, id).is_some()).cloned().collect()
     }
 
-    /// Says what else goes and what is taken out of what stays.
+    /// Reports the dependent elements and the references that will be removed.
     pub fn tell(&self, env: &mut Environment<'_>) {
         let mut elements: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for id in self.gone.difference(&self.asked) {
@@ -205,7 +206,7 @@ impl Removal {
         }
     }
 
-    /// Takes everything out.
+    /// Removes the elements and references from the CIB.
     pub fn apply(&self, cib: &mut Element) {
         if let Some(configuration) = cib.child_mut("configuration") {
             self.prune(configuration);

@@ -1,17 +1,17 @@
-//! What a removal takes along, as text: elements that depend on what goes, and references to it.
+//! Formats the side effects of a removal: dependent elements and references.
 
 use serde::Serialize;
 
 use crate::text::{plural, quoted};
 
-/// What is taken out of which elements.
+/// The references to one removed element.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct References {
-    /// The kind of what goes.
+    /// The kind of the removed element.
     pub kind: String,
-    /// The id of what goes.
+    /// The id of the removed element.
     pub id: String,
-    /// Where it is taken out, by kind.
+    /// The ids of the referring elements, grouped by kind.
     pub from: Vec<(String, Vec<String>)>,
 }
 
@@ -28,14 +28,14 @@ fn plural_kind(kind: &str, count: usize) -> String {
     if count == 1 { kind.to_owned() } else { format!("{kind}s") }
 }
 
-/// Lists elements that go because they depend on what goes.
+/// Formats the list of dependent elements that are removed.
 pub(crate) fn text_of_dependants(elements: &[(String, Vec<String>)]) -> String {
     let count: usize = elements.iter().map(|(_, ids)| ids.len()).sum();
     let word = plural(count, "element", "elements");
     format!("Removing dependant {word}:\n  {}", by_kind(elements).join("\n  "))
 }
 
-/// Lists references that are taken out of elements that stay.
+/// Formats the list of references that are removed from remaining elements.
 pub(crate) fn text_of_references(references: &[References]) -> String {
     let mut lines = vec!["Removing references:".to_owned()];
     for reference in references {

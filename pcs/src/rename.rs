@@ -1,5 +1,6 @@
-//! Another name for a node, wherever the configuration names nodes. The `nodes` section is the cluster's: it follows
-//! corosync.conf.
+//! Renames a node throughout the configuration.
+//!
+//! The `nodes` section is not changed, because the cluster updates it from corosync.conf.
 
 use cib::Element;
 use serde::Serialize;
@@ -9,10 +10,10 @@ use crate::environment::Environment;
 use crate::report::Outcome;
 use crate::resource;
 
-/// Parameters of fence devices that hold names of nodes, and what parts the names.
+/// The fence device parameters that contain node names.
 const DEVICE_LISTS: [&str; 2] = ["pcmk_host_list", "pcmk_host_map"];
 
-/// What is said while a node gets another name.
+/// The messages of a node rename.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "code", content = "payload", rename_all = "SCREAMING_SNAKE_CASE")]
 #[allow(missing_docs, reason = "each text says what its message and fields are")]
@@ -33,10 +34,10 @@ pub enum RenameMessage {
     NothingToDo,
 }
 
-/// Gives a node another name, and warns of places that may mean the node without naming it.
+/// Renames a node, and warns about patterns and ACLs that may also refer to it.
 ///
 /// # Errors
-/// Both names are the same.
+/// Returns an error if both names are the same.
 pub fn rename_node(env: &mut Environment<'_>, old: &str, new: &str) -> Outcome {
     if old == new {
         env.error(RenameMessage::SameName { node: old.into() }.into());
@@ -73,7 +74,7 @@ pub fn rename_node(env: &mut Environment<'_>, old: &str, new: &str) -> Outcome {
         env.warn(RenameMessage::MayBeInAcls.into());
     }
     if nothing_to_do {
-        // a script that runs again finds its work done
+        // This is not an error, so that scripts can repeat the command.
         env.info(RenameMessage::NothingToDo.into());
     }
     Ok(())
@@ -86,7 +87,7 @@ fn children_of<'a>(
     configuration.child_mut(section).into_iter().flat_map(Element::children_mut)
 }
 
-/// The names of the node.
+/// The old and the new node name.
 #[derive(Clone, Copy, Debug)]
 struct Names<'a> {
     old: &'a str,
@@ -94,7 +95,7 @@ struct Names<'a> {
 }
 
 impl Names<'_> {
-    /// Tells that a part of an element named the node.
+    /// Creates the message that `part` of an element was updated.
     fn told(self, kind: &str, id: &str, part: &str) -> RenameMessage {
         RenameMessage::Updated {
             kind: kind.into(),
@@ -105,7 +106,7 @@ impl Names<'_> {
         }
     }
 
-    /// Replaces an attribute that is the node's name.
+    /// Replaces an attribute's value if it equals the old name.
     fn replace(
         self,
         element: &mut Element,
@@ -120,7 +121,7 @@ impl Names<'_> {
         }
     }
 
-    /// Replaces the name in the expressions of all rules.
+    /// Replaces the name in the `#uname` expressions of all rules.
     fn in_rules(self, element: &mut Element, updated: &mut Vec<RenameMessage>) {
         if element.name() == "rule" {
             let rule = element.id().unwrap_or_default().to_owned();
@@ -138,7 +139,7 @@ impl Names<'_> {
         }
     }
 
-    /// Replaces the name in the lists of all fence devices.
+    /// Replaces the name in the host list `parameter` of all fence devices.
     fn in_devices(self, element: &mut Element, parameter: &str, updated: &mut Vec<RenameMessage>) {
         if element.name() == "primitive" && AgentName::of(element).is_stonith() {
             let device = element.id().unwrap_or_default().to_owned();
@@ -162,7 +163,7 @@ impl Names<'_> {
     }
 }
 
-/// Replaces a name in `a,b c` or in front of the colons of `a:1;b:2`.
+/// Replaces a node name in a host list (`a,b c`) or a host map (`a:1;b:2`).
 fn in_list(list: &str, old: &str, new: &str) -> String {
     let parts = list.split_inclusive(|c: char| matches!(c, ',' | ';') || c.is_whitespace());
     parts

@@ -1,69 +1,65 @@
-//! What a command tells its user: typed items, gathered in order, turned into text in one place.
+//! Reports: the typed errors, warnings and notes that a command produces.
 
 use serde::Serialize;
 
 use crate::message::Message;
 
-/// Where the text of a message wants the hint about `--force`; at its end when it has no mark.
+/// A placeholder for the `--force` hint in a message. Without a placeholder, the hint is appended.
 pub(crate) const FORCE_MARK: &str = "\u{1}";
 
-/// Where the text of a message wants that hint in brackets.
+/// A placeholder for the `--force` hint in parentheses.
 pub(crate) const FORCE_NOTE: &str = "\u{2}";
 
-/// How grave a report is.
+/// The severity of a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Severity {
-    /// The command changes nothing.
+    /// The command fails and changes nothing.
     Error,
-    /// The command goes on.
+    /// The command continues.
     Warning,
-    /// The command goes on, but its spelling will not be understood for ever.
+    /// The command continues, but uses deprecated syntax.
     Deprecation,
-    /// What is being done.
+    /// An informational message.
     Info,
 }
 
-/// One item of a report.
+/// A message with its severity.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Report {
-    /// How grave it is.
     pub severity: Severity,
-    /// What it says.
     #[serde(flatten)]
     pub message: Message,
-    /// Whether `--force` turns this error into a warning.
+    /// `true` if `--force` would turn this error into a warning.
     pub forceable: bool,
 }
 
 impl Report {
-    /// Makes an error.
     pub fn error(message: Message) -> Self {
         Self { severity: Severity::Error, message, forceable: false }
     }
 
-    /// Makes an error that `--force` turns into a warning; with `forced`, that warning.
+    /// Creates an error that `--force` can override, or a warning if `forced` is set.
     pub fn forceable(message: Message, forced: bool) -> Self {
         let severity = if forced { Severity::Warning } else { Severity::Error };
         Self { severity, message, forceable: !forced }
     }
 
-    /// Makes a warning.
     pub fn warning(message: Message) -> Self {
         Self { severity: Severity::Warning, message, forceable: false }
     }
 
-    /// Makes a warning about an old spelling.
+    /// Creates a deprecation warning.
     pub fn deprecation(message: Message) -> Self {
         Self { severity: Severity::Deprecation, message, forceable: false }
     }
 
-    /// Makes a remark.
+    /// Creates an informational report.
     pub fn info(message: Message) -> Self {
         Self { severity: Severity::Info, message, forceable: false }
     }
 
-    /// Returns the text as the command line prints it.
+    /// Formats the report for the command line.
     pub fn text(&self) -> String {
         let text = self.message.to_string();
         let hint = if self.forceable { ", use --force to override" } else { "" };
@@ -85,23 +81,23 @@ impl Report {
     }
 }
 
-/// Why a command did nothing.
+/// The error of a failed command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failed {
-    /// The reports say why; a closing line says that it was they.
+    /// The errors are in the reports. The CLI adds the closing line "Errors have occurred".
     Reported,
-    /// The reports say why, and that is all there is to say.
+    /// The errors are in the reports. The CLI adds no closing line.
     Said,
-    /// This says why; nothing else needs to be said.
+    /// A single error that is not in the reports. The CLI prints it without a closing line.
     Because(Box<Report>),
 }
 
 impl Failed {
-    /// Fails with one message that stands alone.
+    /// Creates a failure from a single error message.
     pub fn because(message: Message) -> Self {
         Self::Because(Box::new(Report::error(message)))
     }
 }
 
-/// What a command returns.
+/// The result of a command.
 pub type Outcome<T = ()> = Result<T, Failed>;

@@ -1,4 +1,4 @@
-//! Rules: when an option set or a location constraint holds. Text to tree and back.
+//! Rules of attribute sets and location constraints, and their conversion between XML and text.
 
 use cib::Element;
 use model::calendar::Moment;
@@ -8,38 +8,37 @@ use crate::ids;
 use crate::rule_effect::{self, Effect};
 pub use crate::rule_parse::{RuleError, parse};
 
-/// What [`RuleView::in_effect`] says when a rule's time is over.
+/// The value of [`RuleView::in_effect`] for an expired rule.
 const EXPIRED: &str = "EXPIRED";
 
-/// A rule or an expression in it, as it is shown.
+/// A serializable view of a rule or one of its expressions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct RuleView {
-    /// Its id.
     pub id: String,
     /// `RULE`, `EXPRESSION`, `DATE_EXPRESSION`, `OP_EXPRESSION` or `RSC_EXPRESSION`.
     #[serde(rename = "type")]
     pub kind: &'static str,
-    /// Whether it holds now; `UNKNOWN` when nobody asked.
+    /// `IN_EFFECT`, `NOT_YET_IN_EFFECT`, `EXPIRED` or `UNKNOWN`. It is `UNKNOWN` until `evaluate`
+    /// is called.
     pub in_effect: &'static str,
-    /// Its attributes in the order they are written in.
+    /// The XML attributes, in display order.
     #[serde(serialize_with = "as_map")]
     pub options: Vec<(String, String)>,
     /// The date specification of a date expression.
     pub date_spec: Option<DatePart>,
     /// The duration of a date expression.
     pub duration: Option<DatePart>,
-    /// What it consists of.
+    /// The nested rules and expressions.
     pub expressions: Vec<Self>,
-    /// What somebody would type to get it.
+    /// The rule in command-line syntax.
     pub as_string: String,
 }
 
 /// A date specification or a duration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct DatePart {
-    /// Its id.
     pub id: String,
-    /// `hours`, `weekdays` … in the order they are written in.
+    /// The fields, such as `hours` and `weekdays`, in document order.
     #[serde(serialize_with = "as_map")]
     pub options: Vec<(String, String)>,
 }
@@ -49,18 +48,18 @@ impl DatePart {
         Self { id: element.id().unwrap_or_default().into(), options: attributes(element) }
     }
 
-    /// Returns one of the parts.
+    /// Returns the value of a field.
     pub fn option(&self, name: &str) -> Option<&str> {
         self.options.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
-    /// Writes the parts as they are typed.
+    /// Formats the fields in command-line syntax.
     pub fn text(&self) -> String {
         sorted_words(&self.options)
     }
 }
 
-/// Writes options as `name=value`, sorted.
+/// Formats options as sorted `name=value` words.
 fn sorted_words(options: &[(String, String)]) -> String {
     let mut words: Vec<(&String, String)> =
         options.iter().map(|(key, value)| (key, format!("{key}={value}"))).collect();
@@ -68,7 +67,7 @@ fn sorted_words(options: &[(String, String)]) -> String {
     words.into_iter().map(|(_, word)| word).collect::<Vec<String>>().join(" ")
 }
 
-/// Attributes of operations and agents come in this order.
+/// The display order of the attributes of operation and resource expressions.
 const ORDERED: [&str; 5] = ["name", "interval", "class", "provider", "type"];
 
 fn attributes(element: &Element) -> Vec<(String, String)> {
@@ -86,7 +85,7 @@ fn attributes(element: &Element) -> Vec<(String, String)> {
     all
 }
 
-/// Writes pairs as a JSON object that keeps their order.
+/// Serializes pairs as a map, preserving their order.
 fn as_map<S: serde::Serializer>(
     pairs: &[(String, String)],
     serializer: S,
@@ -145,7 +144,7 @@ impl RuleView {
         }
     }
 
-    /// Notes for this rule, and for the rules in it, whether they are in effect.
+    /// Sets `in_effect` for this rule and its nested rules.
     pub fn evaluate(&mut self, now: Moment) {
         if self.kind == "RULE" {
             self.in_effect = match rule_effect::effect(self, now) {
@@ -160,12 +159,12 @@ impl RuleView {
         }
     }
 
-    /// Says whether the rule's time is known to be over.
+    /// Returns `true` if the rule is known to have expired.
     pub fn is_expired(&self) -> bool {
         self.in_effect == EXPIRED
     }
 
-    /// Returns what a heading adds when the rule is not in effect: ` (expired)`, say.
+    /// Returns the heading suffix for a rule that is not in effect, such as ` (expired)`.
     pub fn note(&self) -> &'static str {
         match self.in_effect {
             EXPIRED => " (expired)",
@@ -174,20 +173,19 @@ impl RuleView {
         }
     }
 
-    /// Returns one of the attributes.
+    /// Returns the value of an XML attribute.
     pub fn option(&self, name: &str) -> Option<&str> {
         self.options.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
-    /// Returns the attribute a rule takes its score from, or its score, or its other options, as
-    /// `name=value`.
+    /// Formats the rule's attributes as sorted `name=value` words.
     pub fn option_words(&self) -> String {
         sorted_words(&self.options)
     }
 }
 
 impl RuleView {
-    /// Returns the lines of the rule or expression.
+    /// Formats the rule or expression as text.
     pub fn lines(&self, ids: bool) -> Vec<String> {
         let with_id = |text: &str, id: &str| {
             if ids { format!("{text} (id: {id})") } else { text.to_owned() }
@@ -221,7 +219,7 @@ impl RuleView {
     }
 }
 
-/// Puts quotes around what the grammar would take apart.
+/// Quotes text that is empty or contains whitespace.
 fn quote(text: &str) -> String {
     if text.is_empty() || text.contains(char::is_whitespace) {
         format!("\"{text}\"")
@@ -243,7 +241,7 @@ fn attribute_text(element: &Element) -> String {
     }
 }
 
-/// Writes a moment without blanks, at which the grammar would take it apart: `2023-01-01T12:00Z`.
+/// Removes the spaces from a date so that it parses as one token, such as `2023-01-01T12:00Z`.
 fn one_word(moment: &str) -> String {
     let (date, time) = moment.trim().split_once(char::is_whitespace).unwrap_or((moment, ""));
     let time: String = time.split_whitespace().collect();
@@ -289,69 +287,55 @@ fn resource_text(element: &Element) -> String {
 /// A parsed rule expression.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Expression {
-    /// All or any of the parts.
+    /// A conjunction or disjunction.
     Joined {
         /// `and` or `or`.
         joint: &'static str,
-        /// The parts.
         parts: Vec<Self>,
     },
-    /// An attribute is there, or is not.
+    /// A test for the presence or absence of a node attribute.
     Defined {
         /// `defined` or `not_defined`.
         operation: String,
-        /// The attribute's name.
         attribute: String,
     },
-    /// An attribute's value compared.
+    /// A comparison of a node attribute with a value.
     Compared {
-        /// The attribute's name.
         attribute: String,
-        /// `eq`, `lt` …
+        /// The comparison operator, such as `eq` or `lt`.
         operation: String,
         /// `number`, `integer`, `version` or `string`.
         kind: Option<String>,
-        /// What it is compared with.
         value: String,
     },
-    /// Before or after a moment.
+    /// A test that the current time is before or after a date.
     DateUnary {
         /// `gt` or `lt`.
         operation: String,
-        /// The moment.
         moment: String,
     },
-    /// Between two moments, or for a time from a moment on.
+    /// A time range, given by two dates or by a start and a duration.
     DateRange {
-        /// From when.
         start: Option<String>,
-        /// Until when.
         end: Option<String>,
-        /// For how long.
+        /// The fields of the duration. Empty if `end` is set.
         duration: Vec<(String, String)>,
     },
-    /// At certain hours, weekdays …
+    /// A recurring time specification, such as certain hours or weekdays.
     DateSpec(Vec<(String, String)>),
-    /// For an operation.
-    Operation {
-        /// Its name.
-        name: String,
-        /// Its interval.
-        interval: Option<String>,
-    },
-    /// For resources of an agent.
+    /// A test for an operation's name and interval.
+    Operation { name: String, interval: Option<String> },
+    /// A test for a resource's agent.
     Resource {
-        /// The standard.
         standard: Option<String>,
-        /// The provider.
         provider: Option<String>,
-        /// The type.
+        /// The agent type.
         kind: Option<String>,
     },
 }
 
 impl Expression {
-    /// Returns this expression and all below it.
+    /// Returns this expression and all its descendants.
     pub fn walk(&self) -> Vec<&Self> {
         let mut all = vec![self];
         if let Self::Joined { parts, .. } = self {
@@ -361,12 +345,12 @@ impl Expression {
     }
 }
 
-/// Says whether two rules hold under the same conditions, in whatever order these are written.
+/// Returns `true` if two rules have the same conditions, regardless of their order.
 pub fn is_same(one: &Element, other: &Element) -> bool {
     conditions(one) == conditions(other)
 }
 
-/// Writes what a rule or an expression says, without ids and what a rule is for.
+/// Returns a canonical form of a rule or expression, without ids, score and role.
 fn conditions(element: &Element) -> String {
     let mut parts: Vec<String> = element.children().map(conditions).collect();
     parts.sort();
@@ -374,7 +358,7 @@ fn conditions(element: &Element) -> String {
         .attributes()
         .filter(|(key, value)| match (element.name(), *key) {
             (_, "id") => false,
-            // the type that values have when none is named
+            // `string` is treated as the default type.
             ("expression", "type") => *value != "string",
             ("rule", key) => key == "boolean-op" && *value != "and" && parts.len() > 1,
             _ => true,
@@ -385,7 +369,7 @@ fn conditions(element: &Element) -> String {
     format!("{} {}({})", element.name(), attributes.join(" "), parts.join(","))
 }
 
-/// Builds the `<rule>` for an expression; ids are free in `cib` and among those in `taken`.
+/// Builds the `<rule>` element for an expression. Generated ids avoid those in `cib` and `taken`.
 pub fn build(cib: &Element, id: &str, expression: &Expression, taken: &mut Vec<String>) -> Element {
     let (joint, parts): (&str, &[Expression]) = match expression {
         Expression::Joined { joint, parts } => (joint, parts),

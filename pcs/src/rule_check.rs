@@ -1,4 +1,4 @@
-//! What a rule says, judged: dates that exist, hours of a day, numbers where numbers are compared.
+//! Validates the values in a parsed rule, such as dates, hours and numbers.
 
 use model::calendar::Moment;
 
@@ -8,7 +8,7 @@ use crate::nvset::Pairs;
 use crate::options::Wanted;
 use crate::rule::{self, Expression};
 
-/// What a date specification can say.
+/// The valid fields of a date specification.
 const SPECIFICATION: [&str; 10] = [
     "hours",
     "minutes",
@@ -22,7 +22,7 @@ const SPECIFICATION: [&str; 10] = [
     "years",
 ];
 
-/// What is judged first: the longer a time is, the earlier.
+/// The order in which fields are validated, from the longest unit to the shortest.
 const FROM_LONG_TO_SHORT: [&str; 11] = [
     "years",
     "weekyears",
@@ -37,10 +37,10 @@ const FROM_LONG_TO_SHORT: [&str; 11] = [
     "seconds",
 ];
 
-/// What a duration can say.
+/// The valid fields of a duration.
 const DURATION: [&str; 7] = ["days", "hours", "minutes", "months", "seconds", "weeks", "years"];
 
-/// Returns the first and the last number a part of a date specification can be; none for years.
+/// Returns the inclusive range of a date specification field, or `None` for years.
 fn bounds(part: &str) -> Option<(u64, u64)> {
     match part {
         "hours" => Some((0, 23)),
@@ -55,7 +55,7 @@ fn bounds(part: &str) -> Option<(u64, u64)> {
 }
 
 impl Environment<'_> {
-    /// Parses a rule and judges what it says; reports what is wrong with it.
+    /// Parses and validates a rule, and reports any problems. Returns `None` on a syntax error.
     pub(crate) fn parse_rule(&mut self, text: &str) -> Option<Expression> {
         match rule::parse(text) {
             Ok(expression) => {
@@ -101,7 +101,7 @@ impl Environment<'_> {
         }
     }
 
-    /// Checks what is compared as something else than text.
+    /// Checks that a value matches its comparison type: `integer`, `number` or `version`.
     fn check_typed(&mut self, kind: &str, value: &str) {
         let digits = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
         let (good, wanted) = match kind {
@@ -118,14 +118,15 @@ impl Environment<'_> {
         self.check_value(&format!("{kind} attribute"), value, good, Wanted::Words(wanted));
     }
 
-    /// Checks a date; returns its moment.
+    /// Validates a date and returns it as Unix time.
     fn check_date(&mut self, text: &str) -> Option<i64> {
         let moment = moment(text);
         self.check_value("date", text, moment.is_some(), Wanted::Words("ISO 8601 date"));
         moment
     }
 
-    /// Checks `hours=9-16 weekdays=1-5`: values, then names, then that none comes twice.
+    /// Validates fields such as `hours=9-16 weekdays=1-5`. Reports bad values first, then unknown
+    /// names, then duplicates.
     fn check_parts(
         &mut self,
         parts: &Pairs,
@@ -137,7 +138,7 @@ impl Environment<'_> {
         let mut sorted: Vec<&(String, String)> = parts.iter().collect();
         sorted.sort_by_key(|(name, _)| name);
         for name in FROM_LONG_TO_SHORT.into_iter().filter(|name| is_known(name)) {
-            // of an option that comes twice the last is the one that would count
+            // If a field is repeated, the last value is the one that applies.
             if let Some((_, value)) = parts.iter().rfind(|(given, _)| given == name) {
                 let (good, wanted) = judge(name, value);
                 self.check_value(name, value, good, Wanted::Words(&wanted));
@@ -157,7 +158,8 @@ impl Environment<'_> {
     }
 }
 
-/// Says whether a text is a number or two with a dash, the greater one last, and what it must be.
+/// Checks that `text` is a number or an ascending range within `bounds`. Also returns a description
+/// of the valid values.
 fn is_specification(text: &str, bounds: Option<(u64, u64)>) -> (bool, String) {
     let number = |text: &str| -> Option<u64> {
         text.bytes().all(|b| b.is_ascii_digit()).then(|| text.parse().ok())?
@@ -179,7 +181,7 @@ fn is_specification(text: &str, bounds: Option<(u64, u64)>) -> (bool, String) {
     (good, wanted)
 }
 
-/// Reads an ISO 8601 date whose parts are written out.
+/// Parses an ISO 8601 date as Unix time. Rejects abbreviated fields, as in `2026-1-1`.
 fn moment(text: &str) -> Option<i64> {
     let (date, time) = text.split_once(['T', ' ']).unwrap_or((text, "0"));
     let mut parts = date.split('-');
@@ -190,7 +192,7 @@ fn moment(text: &str) -> Option<i64> {
         _ => false,
     };
     let two_digits = date.split('-').skip(1).enumerate().all(|(n, part)| {
-        // only the day behind a week has one digit
+        // Only the weekday in a week date may have a single digit.
         part.len() != 1 || (n == 1 && date.contains("-W"))
     });
     if !whole || !two_digits || year.starts_with("0000") || time.is_empty() {

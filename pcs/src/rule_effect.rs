@@ -1,40 +1,40 @@
-//! Whether a rule's time has come, or is over.
+//! Determines whether a time-based rule is not yet in effect, in effect or expired.
 
 use model::calendar::{Duration, Moment};
 
 use crate::rule::{DatePart, RuleView};
 
-/// Where a moment lies to a rule.
+/// The position of a point in time relative to a rule's period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// The rule's time has not come.
+    /// The rule is not in effect yet.
     Before,
     /// The rule is in effect.
     Within,
-    /// The rule's time is over.
+    /// The rule has expired.
     After,
-    /// The rule is a range of years that has a gap here.
+    /// The rule's range of years is reversed, and the current year lies between its bounds.
     Outside,
 }
 
-/// Why nobody can say whether a rule is in effect.
+/// The reason why it cannot be determined whether a rule is in effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unclear {
-    /// It depends on something else than the time.
+    /// The rule has no date expression.
     #[error("Rule does not have a date expression")]
     NoDate,
-    /// It depends on several dates.
+    /// The rule has several date expressions.
     #[error("Rule has more than one date expression")]
     SeveralDates,
-    /// Its hours or days come again and again.
+    /// The date expression recurs, for example on certain hours or days.
     #[error("Rule's date expression can be told for dates, ranges and years only")]
     Recurring,
 }
 
-/// Says where a moment lies to a rule.
+/// Returns the position of `now` relative to a rule's period.
 ///
 /// # Errors
-/// When the rule is not about one span of time.
+/// Returns an error if the rule does not describe a single period.
 pub fn effect(rule: &RuleView, now: Moment) -> Result<Effect, Unclear> {
     let mut dates = Vec::new();
     collect_dates(rule, &mut dates);
@@ -82,7 +82,7 @@ fn effect_of_date(date: &RuleView, now: Moment) -> Option<Effect> {
     }
 }
 
-/// Reads a duration, whose options are numbers of years, months and so on.
+/// Converts the fields of a `duration` element to a `Duration`.
 fn length(duration: &DatePart) -> Option<Duration> {
     let part = |key: &str, unit: char| {
         duration.option(key).map(|number| format!("{number}{unit}")).unwrap_or_default()
@@ -96,7 +96,8 @@ fn length(duration: &DatePart) -> Option<Duration> {
     Duration::parse(&format!("P{date}{time}"))
 }
 
-/// Only years end some day. Within them it can't be said of any other part whether its time is over.
+/// Evaluates a date specification by its `years`, the only field that can expire. Returns `None` if
+/// the current year matches and there are other fields.
 fn years(spec: &DatePart, now: Moment) -> Option<Effect> {
     let years = spec.option("years")?;
     let year = now.civil().year;

@@ -1,12 +1,12 @@
-//! Rules as people type them: text to tree.
+//! The parser for the command-line syntax of rules.
 
 use crate::options;
 use crate::rule::Expression;
 
-/// Where a rule stops making sense: the column, from 1.
+/// A syntax error in a rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RuleError {
-    /// The column in characters, from 1.
+    /// The 1-based column, in characters.
     pub column: usize,
 }
 
@@ -49,7 +49,7 @@ fn tokens(text: &str) -> Vec<Token> {
 const COMPARISONS: [&str; 6] = ["eq", "ne", "gte", "gt", "lte", "lt"];
 const TYPES: [&str; 4] = ["number", "integer", "version", "string"];
 
-/// Rules stand inside each other no deeper than this; people write one or two levels.
+/// The maximum nesting depth of parentheses. Real rules use one or two levels.
 const DEPTH_MAX: usize = 50;
 
 struct Parser {
@@ -59,10 +59,11 @@ struct Parser {
     depth: usize,
 }
 
-/// Reads a rule as people type it. Keywords are known in any case; `and` and `or` bind alike, from the left.
+/// Parses a rule. Keywords are case-insensitive. `and` and `or` have equal precedence and are
+/// left-associative.
 ///
 /// # Errors
-/// The column where it stops making sense.
+/// Returns the column of the first syntax error.
 pub fn parse(text: &str) -> Result<Expression, RuleError> {
     let mut parser =
         Parser { tokens: tokens(text), at: 0, end: text.chars().count() + 1, depth: 0 };
@@ -80,7 +81,8 @@ impl Parser {
         RuleError { column: self.tokens.get(self.at).map_or(self.end, |token| token.column) }
     }
 
-    /// An error behind `length` characters of the present word: at the next one when that was all of it.
+    /// Returns an error positioned `length` characters into the current token, or at its end if the
+    /// token is shorter.
     fn error_inside(&self, length: usize) -> RuleError {
         match self.tokens.get(self.at) {
             Some(token) if length < token.text.chars().count() => {
@@ -100,7 +102,7 @@ impl Parser {
         self.peek_at(0)
     }
 
-    /// Returns which of some keywords comes next but `offset` words.
+    /// Returns the keyword in `of` that matches the token `offset` positions ahead.
     fn keyword(&self, offset: usize, of: &[&'static str]) -> Option<&'static str> {
         let word = self.peek_at(offset)?;
         of.iter().find(|keyword| keyword.eq_ignore_ascii_case(word)).copied()
@@ -124,10 +126,12 @@ impl Parser {
         }
     }
 
-    /// Reads as much as makes sense; what is left over is an error of whoever expects the end.
+    /// Parses as many expressions joined by `and` and `or` as possible. The caller reports any
+    /// remaining tokens.
     fn joined(&mut self) -> Result<Expression, RuleError> {
         let mut whole = self.simple()?;
-        // parts typed in brackets stay together, parts gathered here grow
+        // This is the operator of the list built by this loop. Only that list is extended, so
+        // parenthesized groups stay separate.
         let mut gathered = None;
         while let Some(joint) = self.keyword(0, &["and", "or"]) {
             let before = self.at;
@@ -179,7 +183,7 @@ impl Parser {
             Some("op") => self.operation(),
             Some(_) => self.resource(),
         };
-        // an attribute may be called like a keyword
+        // An attribute may have the same name as a keyword, so also try to parse a comparison.
         if self.tokens.get(start + 1).is_some_and(|token| is_comparison(&token.text)) {
             let end = self.at;
             self.at = start;
@@ -269,7 +273,7 @@ impl Parser {
         }
     }
 
-    /// Reads `name=value` words, one at least.
+    /// Parses one or more `name=value` tokens.
     fn pairs(&mut self) -> Result<Pairs, RuleError> {
         let mut pairs = Pairs::new();
         while let Some(word) = self.peek() {

@@ -1,7 +1,7 @@
-//! Which schema a configuration follows, and when it must follow a newer one.
+//! Upgrades the CIB schema when a command needs a newer one.
 //!
-//! Other tools refuse a configuration that its own schema does not allow, so what a command writes
-//! must fit the schema, or the schema must be raised first.
+//! Other tools reject a CIB that violates its own schema, so a command must either stay within the
+//! schema or upgrade it first.
 
 use cib::Element;
 use cib::upgrade;
@@ -10,16 +10,16 @@ use cib::validate::SCHEMAS;
 use crate::environment::Environment;
 use crate::message::Message;
 
-/// The first schema that has all of today's rules.
+/// The first schema that supports all current rule features.
 pub const OF_RULES: &str = "pacemaker-3.9";
 
-/// The first schema with operations that demote a resource when they fail.
+/// The first schema that supports `on-fail=demote`.
 pub const OF_DEMOTE: &str = "pacemaker-3.4";
 
-/// The first schema with bundles of podman.
+/// The first schema that supports podman bundles.
 pub const OF_PODMAN: &str = "pacemaker-3.2";
 
-/// The first schema with colocations that say whether they count in placement.
+/// The first schema that supports `influence` in colocation constraints.
 pub const OF_INFLUENCE: &str = "pacemaker-3.6";
 
 /// The first schema with the roles `Promoted` and `Unpromoted`.
@@ -28,7 +28,7 @@ const OF_ROLES: &str = "pacemaker-3.7";
 /// Attributes that hold roles.
 const ROLES: [&str; 3] = ["role", "rsc-role", "with-rsc-role"];
 
-/// Says whether a configuration follows an older schema than this one.
+/// Returns `true` if the CIB's schema is older than `schema`.
 fn is_older(cib: &Element, schema: &str) -> bool {
     let rank = |name: &str| SCHEMAS.iter().position(|known| *known == name);
     match (cib.get("validate-with").and_then(rank), rank(schema)) {
@@ -38,13 +38,12 @@ fn is_older(cib: &Element, schema: &str) -> bool {
 }
 
 impl Environment<'_> {
-    /// Brings the configuration to the current schema when it is older than the one that a command
-    /// needs for what it is going to write.
+    /// Upgrades the CIB to the current schema if its schema is older than `oldest`.
     pub fn require_schema(&mut self, oldest: &str) {
         self.raise_schema(oldest, Message::CibUpgraded);
     }
 
-    /// Does the same and says so in other words, as commands for operations do.
+    /// Like `require_schema`, but reports the upgrade with `message`.
     pub(crate) fn raise_schema(&mut self, oldest: &str, told: Message) {
         if is_older(&self.cib, oldest)
             && let Ok(new) = upgrade::to_current(&self.cib)
@@ -54,13 +53,15 @@ impl Environment<'_> {
         }
     }
 
-    /// Returns a role under the name that the schema has for it.
+    /// Returns the name of a role in the CIB's schema.
     pub fn role_in_schema<'a>(&self, role: &'a str) -> &'a str {
         if is_older(&self.cib, OF_ROLES) { old_role(role) } else { role }
     }
 
-    /// Makes what a command wrote fit the schema: an older one has the old names of roles.
-    /// Where it lacks something else that was written, the configuration is brought to the current one.
+    /// Makes a changed CIB conform to its schema.
+    ///
+    /// For an old schema, converts roles to their old names. If the CIB uses other features that
+    /// the schema lacks, upgrades the schema.
     pub fn fit_schema(&mut self) {
         if is_older(&self.cib, OF_ROLES)
             && let Some(configuration) = self.cib.child_mut("configuration")
@@ -74,7 +75,7 @@ impl Environment<'_> {
     }
 }
 
-/// Returns the name a role had before `Promoted` and `Unpromoted`.
+/// Returns the legacy name of a role: `Master` for `Promoted` and `Slave` for `Unpromoted`.
 fn old_role(role: &str) -> &str {
     match role {
         "Promoted" => "Master",

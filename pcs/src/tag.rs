@@ -1,4 +1,4 @@
-//! Tags: names for several resources at once.
+//! Commands for tags, which give one name to a set of resources.
 
 use cib::Element;
 use serde::Serialize;
@@ -8,16 +8,15 @@ use crate::message::Message;
 use crate::report::Outcome;
 use crate::resource::{self, group::Place};
 
-/// A tag.
+/// A named set of resources.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Tag {
-    /// Its id.
     pub id: String,
-    /// What it names.
+    /// The ids of the tagged resources.
     pub idref_list: Vec<String>,
 }
 
-/// Returns the tags of a document.
+/// Returns all tags in the CIB.
 pub fn tags(cib: &Element) -> Vec<Tag> {
     cib.at(&["configuration", "tags"])
         .into_iter()
@@ -32,10 +31,10 @@ pub fn tags(cib: &Element) -> Vec<Tag> {
         .collect()
 }
 
-/// Returns some tags, or all.
+/// Returns the tags with the given ids, or all tags if `ids` is empty.
 ///
 /// # Errors
-/// One of them is not there.
+/// Fails if an id does not name a tag.
 pub fn config(env: &mut Environment<'_>, ids: &[String]) -> Outcome<Vec<Tag>> {
     let all = tags(&env.cib);
     check_there(env, &all, ids);
@@ -83,7 +82,7 @@ fn check_unique(env: &mut Environment<'_>, references: &[String]) {
     }
 }
 
-/// Returns the ids that come more than once.
+/// Returns the ids that occur more than once, sorted.
 fn repeated(ids: &[String]) -> Vec<String> {
     let mut twice: Vec<String> = ids
         .iter()
@@ -96,10 +95,10 @@ fn repeated(ids: &[String]) -> Vec<String> {
     twice
 }
 
-/// Makes a tag.
+/// Creates a tag.
 ///
 /// # Errors
-/// The reports or the error say why.
+/// Fails if `id` is invalid or in use, or if a reference is unknown or repeated.
 pub fn create(env: &mut Environment<'_>, id: &str, references: &[String]) -> Outcome {
     env.check_new_id(id, "id");
     if references.iter().any(|reference| reference == id) {
@@ -116,7 +115,7 @@ pub fn create(env: &mut Environment<'_>, id: &str, references: &[String]) -> Out
     Ok(())
 }
 
-/// Returns the ids of constraints that name something.
+/// Returns the ids of the constraints that refer to `id`.
 fn constraints_of(cib: &Element, id: &str) -> Vec<String> {
     let names = |element: &Element| {
         let keys = ["rsc", "with-rsc", "first", "then"];
@@ -134,7 +133,7 @@ fn constraints_of(cib: &Element, id: &str) -> Vec<String> {
 /// Removes tags.
 ///
 /// # Errors
-/// The reports or the error say why.
+/// Fails if a tag does not exist or is used in a constraint.
 pub fn remove(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     for id in ids {
         let constraints = constraints_of(&env.cib, id);
@@ -150,10 +149,10 @@ pub fn remove(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     Ok(())
 }
 
-/// Changes what a tag names.
+/// Adds resources to a tag and removes resources from it.
 ///
 /// # Errors
-/// The reports or the error say why.
+/// Fails if the tag does not exist, the ids are invalid, or the tag would become empty.
 pub fn update(
     env: &mut Environment<'_>,
     id: &str,
@@ -223,7 +222,7 @@ pub fn update(
     Ok(())
 }
 
-/// Checks the reference that others are to be put next to.
+/// Validates `adjacent`, the id before or after which the added ids are inserted.
 fn check_adjacent(
     env: &mut Environment<'_>,
     tag: &Tag,

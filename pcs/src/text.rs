@@ -1,11 +1,11 @@
-//! Pieces of sentences: lists, plurals.
+//! Helpers that format parts of messages, such as lists and plurals.
 
-/// Writes words quoted, sorted, without repetition: `'a', 'b'`.
+/// Formats words as a quoted, sorted list without duplicates: `'a', 'b'`.
 pub fn quoted<S: AsRef<str>>(words: impl IntoIterator<Item = S>) -> String {
     quoted_with(words, ", ")
 }
 
-/// Writes words quoted, sorted, without repetition, with a separator of the caller's.
+/// Formats words as a quoted, sorted list without duplicates, joined by `separator`.
 pub fn quoted_with<S: AsRef<str>>(words: impl IntoIterator<Item = S>, separator: &str) -> String {
     let mut words: Vec<String> =
         words.into_iter().map(|word| format!("'{}'", word.as_ref())).collect();
@@ -14,37 +14,37 @@ pub fn quoted_with<S: AsRef<str>>(words: impl IntoIterator<Item = S>, separator:
     words.join(separator)
 }
 
-/// Writes words quoted and sorted, a repeated one as often as it is there.
+/// Formats words as a quoted, sorted list, keeping duplicates.
 pub(crate) fn quoted_all(words: &[String]) -> String {
     let mut words: Vec<String> = words.iter().map(|word| format!("'{word}'")).collect();
     words.sort();
     words.join(", ")
 }
 
-/// Writes words quoted, in their order.
+/// Formats words as a quoted list, keeping their order.
 pub(crate) fn quoted_in_order(words: &[String]) -> String {
     let words: Vec<String> = words.iter().map(|word| format!("'{word}'")).collect();
     words.join(", ")
 }
 
-/// Writes words sorted with commas, without quotes.
+/// Formats words as a sorted, comma-separated list without quotes.
 pub fn plain<S: AsRef<str>>(words: impl IntoIterator<Item = S>) -> String {
     let mut words: Vec<String> = words.into_iter().map(|word| word.as_ref().to_owned()).collect();
     words.sort();
     words.join(", ")
 }
 
-/// Returns the one or the other word for this number of things.
+/// Returns `one` if `count` is 1, and `many` otherwise.
 pub fn plural<'a>(count: usize, one: &'a str, many: &'a str) -> &'a str {
     if count == 1 { one } else { many }
 }
 
-/// Writes an option type in front of a word: `resource option`, or only the word.
+/// Prefixes `word` with `kind` unless `kind` is empty: `resource option`.
 pub fn typed(kind: &str, word: &str) -> String {
     if kind.is_empty() { word.to_owned() } else { format!("{kind} {word}") }
 }
 
-/// Writes keywords in their order: `'a', 'b' and 'c'`.
+/// Formats keywords as a list, keeping their order: `'a', 'b' and 'c'`.
 pub(crate) fn keyword_list(keywords: &[String]) -> String {
     let words: Vec<String> = keywords.iter().map(|k| format!("'{k}'")).collect();
     match words.as_slice() {
@@ -53,14 +53,15 @@ pub(crate) fn keyword_list(keywords: &[String]) -> String {
     }
 }
 
-/// Writes whose agent is meant: ` of resource 'web' in group 'shop'`.
+/// Formats a message suffix that names a resource and its group:
+/// ` of resource 'web' in group 'shop'`.
 pub(crate) fn of_member(resource: Option<&str>, group: Option<&str>) -> String {
     let resource = resource.map(|id| format!(" of resource '{id}'")).unwrap_or_default();
     let group = group.map(|id| format!(" in group '{id}'")).unwrap_or_default();
     format!("{resource}{group}")
 }
 
-/// Writes kinds of elements in front of an id: `clone / group `.
+/// Formats element kinds as a prefix for an id: `clone / group `.
 pub(crate) fn kinds_of(kinds: &[String]) -> String {
     if kinds.is_empty() {
         return String::new();
@@ -70,23 +71,24 @@ pub(crate) fn kinds_of(kinds: &[String]) -> String {
     format!("{} ", kinds.join(" / "))
 }
 
-/// Writes `option` or `options:`, with their type in front, for names that follow.
+/// Returns the words that introduce a list of option names: `option` or `options:`, prefixed with
+/// `kind`.
 pub(crate) fn option_word(kind: &str, names: &[String]) -> String {
     let colon = if names.len() == 1 { "" } else { ":" };
     format!("{}{colon}", option_word_plain(kind, names.len()))
 }
 
-/// As [`option_word`], without a colon.
+/// Like [`option_word`], but without the colon.
 pub(crate) fn option_word_plain(kind: &str, count: usize) -> String {
     typed(kind, plural(count, "option", "options"))
 }
 
-/// Writes what a value must be: in words, or one of the choices.
+/// Describes the allowed values: returns `words` if given, and the quoted `choices` otherwise.
 pub(crate) fn wanted(choices: &[String], words: Option<&str>) -> String {
     words.map_or_else(|| quoted_all(choices), str::to_owned)
 }
 
-/// Writes which options there are.
+/// Formats the part of a message that lists the allowed options.
 pub(crate) fn allowed_options(names: &[String]) -> String {
     match names {
         [] => "there are no options allowed".to_owned(),
@@ -94,23 +96,24 @@ pub(crate) fn allowed_options(names: &[String]) -> String {
     }
 }
 
-/// Writes lines with two blanks in front of each.
+/// Joins lines, indenting each by two spaces.
 pub(crate) fn indented(lines: &[String]) -> String {
     let lines: Vec<String> = lines.iter().map(|line| format!("  {line}")).collect();
     lines.join("\n")
 }
 
-/// Writes words quoted: `'a' or 'b'`.
+/// Formats words as quoted alternatives: `'a' or 'b'`.
 pub(crate) fn quoted_or(words: &[String]) -> String {
     quoted_with(words, " or ")
 }
 
-/// Writes what replaces something deprecated, if anything does.
+/// Formats the `, use 'x' instead` suffix of a deprecation message. Returns an empty string if
+/// `names` is empty.
 pub(crate) fn instead(names: &[String]) -> String {
     if names.is_empty() { String::new() } else { format!(", use {} instead", quoted(names)) }
 }
 
-/// Writes options of which one is required, the deprecated ones last.
+/// Formats option names as alternatives, with the deprecated names marked and listed last.
 pub(crate) fn one_of_deprecated(kind: &str, names: &[String], deprecated: &[String]) -> String {
     let good = names.iter().map(|name| format!("'{name}'"));
     let old = deprecated.iter().map(|name| format!("'{name}' (deprecated)"));

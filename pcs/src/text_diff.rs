@@ -1,8 +1,9 @@
-//! Differences between two lists of lines, for people.
+//! Human-readable line diffs.
 
 use similar::{Algorithm, DiffTag};
 
-/// Marks lines: `- ` only in the old text, `+ ` only in the new one, two spaces for both.
+/// Returns a diff in which removed lines start with `- `, added lines with `+ `, and unchanged
+/// lines with two spaces.
 pub fn lines(old: &[String], new: &[String]) -> Vec<String> {
     let mut marked = Vec::new();
     for operation in similar::capture_diff_slices(Algorithm::Myers, old, new) {
@@ -17,7 +18,7 @@ pub fn lines(old: &[String], new: &[String]) -> Vec<String> {
     marked
 }
 
-/// Leaves out what is the same in both texts, but for this many lines around each difference.
+/// Removes unchanged lines from a diff, keeping `around` lines of context on each side of a change.
 pub fn shortened(lines: &[String], around: usize) -> Vec<String> {
     let is_change = |line: &String| line.starts_with(['+', '-']);
     let mut short: Vec<String> = Vec::new();

@@ -1,4 +1,4 @@
-//! What a valid document may still get wrong.
+//! Semantic checks for a CIB that is valid according to the schema.
 
 use std::borrow::Cow;
 
@@ -7,9 +7,9 @@ use cib::{Element, upgrade};
 
 use crate::{property, resource};
 
-/// Returns what keeps a configuration from working, a sentence each.
+/// Returns one message for each problem that prevents the configuration from working.
 pub fn problems(cib: &Element) -> Vec<String> {
-    // an old configuration means what the cluster makes of it
+    // The cluster upgrades a CIB with an old schema before using it, so check the upgraded form.
     let current = upgrade::to_third_generation(cib).unwrap_or(Cow::Borrowed(cib));
     let findings = validate::sense(&current).into_iter();
     let mut problems: Vec<String> =
@@ -32,11 +32,11 @@ pub fn problems(cib: &Element) -> Vec<String> {
     problems
 }
 
-/// Properties of old that no document may have any more.
+/// Cluster properties that are no longer allowed in a CIB.
 const OBSOLETE: [&str; 3] =
     ["default-action-timeout", "default-resource-stickiness", "is-managed-default"];
 
-/// Returns the properties of a document that nothing understands any more.
+/// Returns one message for each obsolete cluster property that the CIB sets.
 pub fn obsolete_properties(cib: &Element) -> Vec<String> {
     OBSOLETE
         .iter()

@@ -1,4 +1,4 @@
-//! What can be decided while nobody can write the configuration: standby and maintenance.
+//! Detects CIB changes that are allowed without quorum: standby and maintenance settings.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,21 +7,22 @@ use cib::Element;
 const OF_A_NODE: [&str; 2] = ["standby", "maintenance"];
 const OF_THE_CLUSTER: [&str; 1] = ["maintenance-mode"];
 
-/// A node's name, empty for the cluster, and what is decided of it.
+/// A node name (empty for the whole cluster) and the name of a setting.
 type Subject = (String, String);
 
-/// One decision.
+/// A change to one standby or maintenance setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decision {
-    /// A node's name; empty = the cluster.
+    /// The node name, or an empty string for a cluster property.
     pub node: String,
     /// `standby`, `maintenance` or `maintenance-mode`.
     pub name: String,
-    /// None = it is taken away.
+    /// The new value, or `None` if the setting is removed.
     pub value: Option<String>,
 }
 
-/// Returns the decisions that a change consists of; none if there is more to it.
+/// Returns the standby and maintenance changes between two CIBs, or `None` if anything else in the
+/// configuration differs.
 pub fn decisions(before: &Element, after: &Element) -> Option<Vec<Decision>> {
     let ((rest, old), (other_rest, new)) = (take_apart(before), take_apart(after));
     if rest != other_rest {
@@ -37,7 +38,8 @@ pub fn decisions(before: &Element, after: &Element) -> Option<Vec<Decision>> {
     Some(changed.map(decision).collect())
 }
 
-/// Returns a configuration without what can be decided, and that.
+/// Extracts the standby and maintenance settings. Returns the remaining configuration and the
+/// settings.
 fn take_apart(document: &Element) -> (Element, BTreeMap<Subject, String>) {
     let mut rest = document.child("configuration").cloned().unwrap_or_default();
     let mut found = BTreeMap::new();

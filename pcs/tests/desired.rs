@@ -1,4 +1,4 @@
-//! What is exported is what is applied, over all documents there are.
+//! Tests that exporting and applying a configuration round-trips for every available CIB.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "helpers of tests")]
 
@@ -9,7 +9,8 @@ use pcs::agent::AgentName;
 use pcs::metadata::{AgentMetadata, AgentSource, NoMetadata, Validation};
 use pcs::{Environment, desired, merge};
 
-/// No agent is asked when a configuration is applied.
+/// An agent source that panics on a metadata lookup, because applying a configuration must not need
+/// one.
 #[derive(Debug)]
 struct Nobody;
 
@@ -32,7 +33,7 @@ fn differences(before: &Element, after: &Element) -> usize {
     cib::patch::diff_unversioned(before, after).children().count()
 }
 
-/// Every document of the corpora, where they are present, and one of our own.
+/// Returns one built-in CIB and all CIBs of the installed test corpora.
 fn documents() -> Vec<(String, Element)> {
     let own = r#"<cib validate-with="pacemaker-3.9" epoch="3"><configuration><crm_config><cluster_property_set id="cib-bootstrap-options">
         <nvpair id="v" name="dc-version" value="3"/><nvpair id="s" name="stonith-enabled" value="true"/></cluster_property_set></crm_config>
@@ -47,7 +48,7 @@ fn documents() -> Vec<(String, Element)> {
                 std::env::var_os("SYSTOLE_NO_SKIPS").is_none(),
                 "the corpus {place} is missing"
             );
-            // The test harness does not capture this, so the reader sees it.
+            // The test harness does not capture direct writes to stderr, so the message is visible.
             writeln!(std::io::stderr(), "skipped: the corpus {place} is missing").expect("stderr");
             continue;
         };
@@ -82,7 +83,7 @@ fn whatever_was_there_becomes_as_exported_and_stays_so() {
     for pair in documents.windows(2) {
         let ((name, from), (_, to)) = (&pair[0], &pair[1]);
         let mut wanted = desired::export(from);
-        // which nodes there are is not for a file to say
+        // An applied file cannot change the set of nodes.
         if let Some(configuration) = wanted.child_mut("configuration") {
             configuration.retain_children(|section| section.name() != "nodes");
         }
@@ -97,7 +98,7 @@ fn whatever_was_there_becomes_as_exported_and_stays_so() {
     }
 }
 
-/// Two who change different sections of a document at the same time both get what they want.
+/// Concurrent changes to different CIB sections are both preserved by the merge.
 #[test]
 fn changes_of_different_sections_always_come_together() {
     for (name, base) in documents() {

@@ -1,4 +1,4 @@
-//! Configurations of booth on this host: read for others, written for others.
+//! Reads and writes this host's booth configuration files on behalf of clients.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -14,7 +14,7 @@ fn check_name(name: &str) -> Result<(), String> {
     Err(format!("booth name '{name}' is not valid"))
 }
 
-/// Reads a configuration and its key; empty texts where they are not there.
+/// Reads a booth configuration and its key. A missing file yields an empty string.
 pub(crate) fn read(paths: &Paths, name: &str) -> Result<BoothFiles, String> {
     check_name(name)?;
     let file = |extension: &str| {
@@ -27,7 +27,7 @@ pub(crate) fn read(paths: &Paths, name: &str) -> Result<BoothFiles, String> {
     Ok(BoothFiles { name: name.to_owned(), config, key: STANDARD.encode(file("key")?) })
 }
 
-/// Writes a configuration and, where there is one, its key.
+/// Writes a booth configuration, and its key unless the key is empty.
 pub(crate) fn write(paths: &Paths, files: &BoothFiles) -> Result<(), String> {
     check_name(&files.name)?;
     let key = STANDARD.decode(&files.key).map_err(|_| "the key is not valid base64".to_owned())?;

@@ -1,4 +1,4 @@
-//! pcsd's certificate: made at first start, kept, shown to everyone who connects.
+//! pcsd's TLS certificate, which is generated on the first start and stored on disk.
 
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -11,38 +11,36 @@ use rustls::sign::CertifiedKey;
 
 use crate::store::{self, PUBLIC, SECRET, StoreError};
 
-/// Why there is no certificate to show.
+/// An error in loading or generating the TLS certificate.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CertificateError {
     /// A file cannot be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// Making one failed.
+    /// Certificate generation failed.
     #[error("cannot make a certificate for host '{host}'")]
     Make {
-        /// The name it would carry.
+        /// The host name for the certificate.
         host: String,
-        /// Why.
         #[source]
         source: rcgen::Error,
     },
-    /// A file holds something else.
+    /// A file does not contain the expected PEM data.
     #[error(
         "'{path}' holds no usable {what}; remove '{path}' and its counterpart, and pcsd makes \
          new ones when it starts"
     )]
     Form {
-        /// Which file.
         path: String,
-        /// What should be in it.
+        /// The expected content: "certificate" or "private key".
         what: &'static str,
     },
-    /// The two do not belong together.
+    /// The certificate and key do not match, or rustls cannot use them.
     #[error("pcsd's certificate and key do not fit each other or cannot be used")]
     Tls(#[from] rustls::Error),
 }
 
-/// The certificate that is shown to whoever connects; it may be replaced while pcsd runs.
+/// The certificate presented to TLS clients. It can be replaced while pcsd runs.
 #[derive(Debug)]
 pub(crate) struct Shown {
     current: RwLock<Arc<CertifiedKey>>,
@@ -53,9 +51,9 @@ impl Shown {
         Arc::new(Self { current: RwLock::new(Arc::new(certificate)) })
     }
 
-    /// Shows another certificate from now on.
+    /// Replaces the certificate for new connections.
     pub(crate) fn show(&self, certificate: CertifiedKey) {
-        // nobody panics while holding it, and what is in it is whole in any case
+        // Poisoning can be ignored, because the stored value is always complete.
         *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(certificate);
     }
 }
@@ -66,7 +64,7 @@ impl ResolvesServerCert for Shown {
     }
 }
 
-/// Loads the certificate and its key, or makes them.
+/// Loads the certificate and its key. If either is missing, generates and stores a new pair.
 pub(crate) fn load(paths: &Paths, host: &str) -> Result<Arc<Shown>, CertificateError> {
     let (certificate_path, key_path) = (paths.pcsd_certificate(), paths.pcsd_key());
     let (certificate, key) = match (store::read(&certificate_path)?, store::read(&key_path)?) {
@@ -85,7 +83,7 @@ pub(crate) fn load(paths: &Paths, host: &str) -> Result<Arc<Shown>, CertificateE
     Ok(Shown::new(pair(certificate, key)?))
 }
 
-/// Returns a configuration of TLS that shows a certificate.
+/// Builds a TLS server configuration that presents the given certificate.
 pub(crate) fn server_config(shown: Arc<Shown>) -> Result<ServerConfig, CertificateError> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     Ok(ServerConfig::builder_with_provider(provider)
@@ -94,14 +92,14 @@ pub(crate) fn server_config(shown: Arc<Shown>) -> Result<ServerConfig, Certifica
         .with_cert_resolver(shown))
 }
 
-/// Keeps a certificate and its key.
+/// Writes a certificate and its key to disk.
 pub(crate) fn keep(paths: &Paths, certificate: &str, key: &str) -> Result<(), StoreError> {
-    // The key first: a certificate without its key would be shown and then fail.
+    // Write the key first, because a certificate is unusable without its key.
     store::write(&paths.pcsd_key(), key.as_bytes(), SECRET)?;
     store::write(&paths.pcsd_certificate(), certificate.as_bytes(), PUBLIC)
 }
 
-/// Checks that a certificate and a key can be used and belong together.
+/// Checks that a certificate and a key are usable and match.
 pub(crate) fn check(certificate: &[u8], key: &[u8]) -> Result<CertifiedKey, String> {
     let parsed = parse((certificate, "ssl_cert"), (key, "ssl_key"));
     parsed.and_then(|(chain, key)| pair(chain, key)).map_err(|error| match error {
@@ -112,7 +110,8 @@ pub(crate) fn check(certificate: &[u8], key: &[u8]) -> Result<CertifiedKey, Stri
 
 type Parsed = (Vec<CertificateDer<'static>>, PrivateKeyDer<'static>);
 
-/// Reads a certificate and a key, each with the name of where it is from.
+/// Parses a PEM certificate chain and key. Each is paired with the name of its source, for error
+/// messages.
 fn parse(certificate: (&[u8], &str), key: (&[u8], &str)) -> Result<Parsed, CertificateError> {
     let form = |path: &str, what| CertificateError::Form { path: path.to_owned(), what };
     let chain: Vec<_> = CertificateDer::pem_slice_iter(certificate.0)
@@ -133,7 +132,8 @@ fn pair(
     Ok(CertifiedKey::from_der(chain, key, &provider)?)
 }
 
-/// Makes a self-signed certificate for a host; peers pin it, so its dates mean nothing.
+/// Generates a self-signed certificate and its key. Peers pin the certificate, so the validity
+/// dates do not matter.
 fn make(host: &str) -> Result<(String, String), CertificateError> {
     let made = (|| {
         let key = rcgen::KeyPair::generate()?;

@@ -1,4 +1,4 @@
-//! Access of this host to shared disks, which a fence device can take away.
+//! Restores this host's access to shared disks that a fence device controls.
 
 use exec::secrets::Secrets;
 use model::Paths;
@@ -6,7 +6,7 @@ use pcs::cluster::protocol::DisksToOpen;
 use pcs::stonith::disks::AGENTS;
 use pengine::FenceDevice;
 
-/// Has a fence agent open disks for this host.
+/// Runs a fence agent to unfence this host, giving it access to the shared disks.
 pub(crate) async fn open(paths: &Paths, wanted: DisksToOpen) -> Result<String, String> {
     let DisksToOpen { device: id, agent, parameters, node } = wanted;
     if !AGENTS.contains(&agent.as_str()) {

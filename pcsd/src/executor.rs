@@ -1,4 +1,4 @@
-//! Asking this host's executor over its socket.
+//! A client for the local executor's socket.
 
 use std::time::Duration;
 
@@ -8,10 +8,10 @@ use wire::client::connect;
 use wire::hands::hands_client::HandsClient;
 use wire::hands::{RepetitionsRequest, repetitions_reply};
 
-/// The executor answers from memory; longer than this means that it hangs.
+/// The request timeout. The executor responds from memory, so a longer delay means that it hangs.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Returns how the recurring operations of a resource go here.
+/// Returns the timing of a resource's recurring operations on this host.
 pub(crate) async fn repetitions(paths: &Paths, resource: &str) -> Result<Vec<Repetition>, String> {
     let ask = async {
         let channel = connect(&paths.lrmd_socket())

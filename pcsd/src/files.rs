@@ -1,4 +1,4 @@
-//! The cluster's files on this host: put there, compared, removed.
+//! Writes and removes cluster files on this host.
 
 use std::path::PathBuf;
 
@@ -10,10 +10,10 @@ use pcs::cluster::protocol::{FileCode, FileKind, FileOutcome, FileRequest};
 
 use crate::store::{self, PUBLIC, SECRET, StoreError};
 
-/// The cluster's keys: for root's eyes, and nobody writes them in place.
+/// The file mode of cluster keys: readable only by root and not writable.
 const KEY: u32 = 0o400;
 
-/// Returns where a file of the cluster lives, with its mode; none for what is no file of its own.
+/// Returns the path and mode of a cluster file, or `None` for a secret, which has no fixed path.
 fn place(paths: &Paths, kind: FileKind) -> Option<(PathBuf, u32)> {
     Some(match kind {
         FileKind::CorosyncConf => (paths.corosync_conf(), PUBLIC),
@@ -25,7 +25,7 @@ fn place(paths: &Paths, kind: FileKind) -> Option<(PathBuf, u32)> {
     })
 }
 
-/// Keeps or forgets a value that is not in the document.
+/// Stores a secret resource parameter outside the CIB, or removes it if `value` is `None`.
 fn secret(paths: &Paths, request: &FileRequest, value: Option<&[u8]>) -> FileOutcome {
     let refused = |message: String| FileOutcome { code: FileCode::Unexpected, message };
     let Some((resource, parameter)) = request.name.split_once('/') else {
@@ -55,7 +55,7 @@ fn secret(paths: &Paths, request: &FileRequest, value: Option<&[u8]>) -> FileOut
     }
 }
 
-/// Turns a failure into an outcome that names the file and the cause.
+/// Converts a storage error into an outcome that names the file and the cause.
 fn failed(error: &StoreError) -> FileOutcome {
     FileOutcome { code: FileCode::Unexpected, message: model::with_causes(error) }
 }
@@ -64,11 +64,12 @@ fn done(code: FileCode) -> FileOutcome {
     FileOutcome { code, message: String::new() }
 }
 
-/// Writes one file of the cluster.
+/// Writes a cluster file.
 pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
     let content = match STANDARD.decode(&request.data) {
         Ok(content) => content,
-        // clients that are not ours send this file as it is; no such text is base64
+        // Third-party clients send this file unencoded. This is unambiguous, because a
+        // corosync.conf is never valid base64.
         Err(_) if request.kind == FileKind::CorosyncConf => request.data.clone().into_bytes(),
         Err(_) => {
             return FileOutcome {
@@ -109,7 +110,7 @@ pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
     }
 }
 
-/// Removes one file of the cluster.
+/// Removes a cluster file.
 pub(crate) fn remove(paths: &Paths, request: &FileRequest) -> FileOutcome {
     let Some((path, _)) = place(paths, request.kind) else { return secret(paths, request, None) };
     match store::remove(&path) {
@@ -119,12 +120,13 @@ pub(crate) fn remove(paths: &Paths, request: &FileRequest) -> FileOutcome {
     }
 }
 
-/// Refuses a corosync.conf that the node daemon would refuse.
+/// Validates a corosync.conf with the same rules as the node daemon.
 pub(crate) fn check_corosync_conf(content: &[u8]) -> Result<(), String> {
     corosync_conf::load(content, "corosync.conf").map(drop).map_err(|error| error.to_string())
 }
 
-/// Refuses a restored document that the node daemon would refuse; nothing is that of a new cluster.
+/// Validates a restored CIB with the same rules as the node daemon. An empty string stands for a
+/// new cluster and is accepted.
 fn check_document(text: &str) -> Result<(), String> {
     if text.is_empty() {
         return Ok(());
@@ -136,14 +138,14 @@ fn check_document(text: &str) -> Result<(), String> {
     }
 }
 
-/// Says whether this host is or was part of a cluster.
+/// Returns `true` if this host is or was part of a cluster.
 pub(crate) fn has_cluster(paths: &Paths) -> bool {
     paths.corosync_conf().exists() || paths.cib_dir().join("cib.xml").exists()
 }
 
 /// Removes everything that makes this host a member of a cluster.
 pub(crate) fn destroy(paths: &Paths) -> Result<(), StoreError> {
-    // corosync.conf first: without it nothing starts, whatever else may be left.
+    // Remove corosync.conf first. Without it the cluster cannot start, even if other files remain.
     for path in [
         paths.corosync_conf(),
         paths.corosync_authkey(),

@@ -1,31 +1,31 @@
-//! The fields of a request: form-encoded, from the body or behind the question mark.
+//! Parses form-encoded request fields from the query string and the body.
 
 use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
 
-/// The fields by name; the last of equal names counts.
+/// The fields of a request, by name. If a name is repeated, the last value wins.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Form(BTreeMap<String, String>);
 
 impl Form {
-    /// Reads the query and the body.
+    /// Parses the query string and the body. The body takes precedence.
     pub fn parse(query: &str, body: &[u8]) -> Self {
         let query = form_urlencoded::parse(query.as_bytes()).into_owned();
         Self(query.chain(form_urlencoded::parse(body).into_owned()).collect())
     }
 
-    /// Returns a field, empty when it is missing.
+    /// Returns the value of a field, or an empty string if the field is missing.
     pub fn get(&self, name: &str) -> &str {
         self.0.get(name).map_or("", String::as_str)
     }
 
-    /// Says whether a field is set to something that means yes.
+    /// Returns `true` if the field is `1`, `true` or `on`.
     pub fn flag(&self, name: &str) -> bool {
         matches!(self.get(name), "1" | "true" | "on")
     }
 
-    /// Reads the JSON in the field `data_json`.
+    /// Deserializes the JSON in the `data_json` field.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, String> {
         serde_json::from_str(self.get("data_json"))
             .map_err(|error| format!("the field 'data_json' cannot be read: {error}"))

@@ -1,4 +1,4 @@
-//! What 'pcs cluster doctor' wants to know of a host.
+//! Collects facts about this host for `pcs cluster doctor`.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -6,7 +6,8 @@ use model::Paths;
 use pcs::agent::AgentName;
 use pcs::cluster::protocol::HostFacts;
 
-/// Looks at this host. `agents` are names like `ocf:heartbeat:IPaddr2`, separated by spaces.
+/// Collects the facts about this host. `agents` is a space-separated list of agents to check for,
+/// such as `ocf:heartbeat:IPaddr2`.
 pub(crate) fn look(paths: &Paths, agents: &str) -> HostFacts {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let directories = [paths.pacemaker_dir(), paths.at("/var/log")];

@@ -1,4 +1,4 @@
-//! The two doors: HTTPS for hosts, a unix socket for processes of this host.
+//! pcsd's two listeners: HTTPS for remote hosts and a Unix socket for local processes.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -26,17 +26,19 @@ use crate::remote::{Origin, Remote, Reply};
 use crate::store::{self, StoreError};
 use crate::users::throttle::Source;
 
-/// The limit of a request's headers, which are read before the sender is known.
+/// The maximum size of a request's headers in bytes. Headers are read before the sender is
+/// authenticated.
 const HEADERS_MAX: usize = 32 << 10;
 
-/// The body of a refused request is discarded up to this size. If it stayed unread, the client might see a reset
-/// connection and not the refusal.
+/// The largest body that is read and discarded when a request is refused. If the body stays unread,
+/// the client may see a connection reset instead of the response.
 const DISCARDED_MAX: u64 = 64 << 10;
 
-/// Every host of a large cluster at once, several times over.
+/// The maximum number of open connections per listener. It allows several from every host of a
+/// large cluster.
 const CONNECTIONS_MAX: usize = 256;
 
-/// One source cannot take all connections.
+/// The connection limit per source, so that one source cannot use up all connections.
 const CONNECTIONS_PER_SOURCE_MAX: usize = CONNECTIONS_MAX / 2;
 
 /// Counts the open connections of each source.
@@ -54,7 +56,8 @@ impl Sources {
     }
 }
 
-/// A client that has connected but says nothing holds a place no longer than this.
+/// The timeout for the TLS handshake and for reading a request, so that an idle client cannot hold
+/// a connection slot.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Opens the TCP port, for both families when the address is `::`.
@@ -71,7 +74,7 @@ pub(crate) fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
         TcpListener::from_std(socket.into())
     };
     match bind(address) {
-        // A host without IPv6.
+        // This host does not support IPv6, so fall back to IPv4.
         Err(error)
             if address.is_ipv6()
                 && address.ip().is_unspecified()
@@ -83,7 +86,7 @@ pub(crate) fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
     }
 }
 
-/// Opens the unix socket; everybody may connect, the kernel tells who it is.
+/// Opens the Unix socket. Any user may connect, and is identified by the peer credentials.
 pub(crate) fn listen_local(path: &Path) -> Result<UnixListener, StoreError> {
     store::remove(path)?;
     let open = || {
@@ -97,7 +100,7 @@ pub(crate) fn listen_local(path: &Path) -> Result<UnixListener, StoreError> {
     open().map_err(|source| StoreError::Write { path: path.into(), source })
 }
 
-/// Serves hosts until the end of the process.
+/// Serves HTTPS connections until the process exits.
 pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, remote: Arc<Remote>) {
     let (places, mut sources) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Sources::default());
     while let Ok(place) = Arc::clone(&places).acquire_owned().await {
@@ -121,7 +124,7 @@ pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, remote: Arc<R
     }
 }
 
-/// Serves processes of this host until the end of the process.
+/// Serves Unix socket connections until the process exits.
 pub(crate) async fn serve_local(listener: UnixListener, remote: Arc<Remote>) {
     let (places, mut sources) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Sources::default());
     while let Ok(place) = Arc::clone(&places).acquire_owned().await {
@@ -137,7 +140,8 @@ pub(crate) async fn serve_local(listener: UnixListener, remote: Arc<Remote>) {
     }
 }
 
-/// Out of file descriptors, most likely: waiting is what helps.
+/// Logs a failed `accept` and sleeps briefly. The likely cause is a temporary lack of file
+/// descriptors.
 async fn pause_after(error: &std::io::Error) {
     tracing::warn!(%error, "cannot accept a connection");
     tokio::time::sleep(Duration::from_millis(100)).await;

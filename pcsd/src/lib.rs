@@ -1,8 +1,8 @@
-//! The management agent on every node: setup, authentication, file distribution, starting and
-//! stopping of the cluster, supervision of its daemons where systemd does not do it.
+//! The management daemon that runs on every node. It handles setup, authentication, file
+//! distribution, and starting and stopping the cluster. On hosts without systemd, it also
+//! supervises the cluster daemons.
 //!
-//! It is there before a cluster is, and outlives it. What it is asked is in
-//! `pcs::cluster::protocol`.
+//! pcsd runs whether or not a cluster exists. Its requests are defined in `pcs::cluster::protocol`.
 
 mod booth;
 mod certificate;
@@ -35,10 +35,10 @@ use tokio_rustls::TlsAcceptor;
 use crate::remote::Remote;
 use crate::services::Services;
 
-/// What is under way in other threads gets this time when pcsd ends.
+/// The time that work on other threads gets to finish when pcsd exits.
 const END_TIME_MAX: Duration = Duration::from_secs(2);
 
-/// Why pcsd does not run.
+/// An error that prevents pcsd from starting.
 #[derive(Debug, thiserror::Error)]
 enum StartError {
     #[error(transparent)]
@@ -75,7 +75,7 @@ enum Helper {
     PamCheck { service: String },
 }
 
-/// Runs the daemon until it is told to end.
+/// Runs the daemon until it receives SIGTERM or SIGINT.
 #[must_use]
 pub fn main(options: &Options) -> ExitCode {
     exec::daemon::begin(c"pcsd");
@@ -100,13 +100,13 @@ pub fn main(options: &Options) -> ExitCode {
     }
 }
 
-/// Tells whoever started pcsd by hand why it ends; nobody may be there any more.
+/// Prints a fatal error to stderr. Write errors are ignored, because stderr may be closed.
 fn complain(text: &str) {
     use std::io::Write as _;
     let _read = writeln!(std::io::stderr(), "{text}");
 }
 
-/// Returns where pcsd logs: its own file, and the system's log.
+/// Returns the logging setup: the system log, plus `file` or, if that is `None`, stderr.
 fn logging(paths: &Paths, debug: bool, file: Option<std::path::PathBuf>) -> exec::log::Setup {
     exec::log::Setup {
         name: "pcsd",
@@ -131,7 +131,7 @@ fn start(paths: Paths, settings: &settings::Settings) -> Result<(), StartError> 
         .build()
         .map_err(StartError::Runtime)?;
     let ended = runtime.block_on(run(paths, settings, shown));
-    // a user database that hangs must not keep pcsd from ending
+    // A hung user database lookup must not block the exit.
     runtime.shutdown_timeout(END_TIME_MAX);
     ended
 }
@@ -160,7 +160,7 @@ async fn run(
     }
     // Only the pcsd that holds the port may touch the socket and the daemons.
     let local = http::listen_local(&paths.pcsd_socket())?;
-    // The node daemon does this too, but it may be stopped while the package is upgraded.
+    // The node daemon also applies group access, but it may be stopped during a package upgrade.
     if users::access_lists::stored_configuration(&paths)
         .is_ok_and(|stored| stored.as_ref().is_some_and(cib::acl::enabled))
     {
@@ -186,7 +186,7 @@ async fn run(
         _ = interrupt.recv() => {}
     }
     autostart.abort();
-    // The node daemon and the executor go on: the next pcsd takes them over.
+    // The node daemon and the executor keep running, and the next pcsd adopts them.
     tracing::info!("pcsd ends, the cluster's daemons go on");
     exec::notify::stopping("ending");
     Ok(())

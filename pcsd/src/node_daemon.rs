@@ -1,4 +1,4 @@
-//! Asking this host's node daemon over its tool socket.
+//! A client for the local node daemon's tool socket.
 
 use std::path::Path;
 use std::time::Duration;
@@ -13,24 +13,28 @@ use wire::tools::action::{Kind, Leave, Reload};
 use wire::tools::cluster_client::ClusterClient;
 use wire::tools::{Action, Caller, Change, InfoRequest, QueryRequest};
 
-/// The node daemon answers from memory; longer than this means that it hangs.
+/// The request timeout. The node daemon responds from memory, so a longer delay means that it
+/// hangs.
 const INFO_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Nobody decides for a moment only, so that these together are far more than enough.
+/// The maximum number of retries while the cluster has no DC. Such gaps are brief, so the limit is
+/// generous.
 const ATTEMPTS_MAX: u32 = 100;
 const ATTEMPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Names the user whose access lists the node daemon applies to a request.
+/// Builds the caller identity whose ACLs the node daemon applies to a request.
 fn caller(user: &str) -> Option<Caller> {
     Some(Caller { user: user.to_owned(), client: "pcsd".to_owned(), groups: Vec::new() })
 }
 
-/// The user for starts, stops and reloads, which `pcs_settings.conf` permits and access lists do not limit.
+/// The caller for start, stop and reload requests. These are authorized by `pcs_settings.conf`, not
+/// by ACLs.
 const ROOT: &str = "root";
 
-/// Asks the node daemon to stop what runs here and to leave; answered when it has, or agrees to.
+/// Requests that the node daemon stop the local resources and leave the cluster. Returns once the
+/// daemon has left or has agreed to leave.
 ///
-/// There is no time limit: stopping what runs here takes as long as its agents need.
+/// There is no timeout, because resource agents can take arbitrarily long to stop.
 pub(crate) async fn leave(socket: &Path, all: bool) -> Result<(), String> {
     let mut client = wire::client::cluster(socket).await.map_err(|error| error.to_string())?;
     let action = Action { caller: caller(ROOT), kind: Some(Kind::Leave(Leave { all })) };
@@ -41,7 +45,7 @@ pub(crate) async fn leave(socket: &Path, all: bool) -> Result<(), String> {
     }
 }
 
-/// Returns what the node daemon knows beside the document.
+/// Returns the node daemon's runtime state that is not part of the CIB.
 pub(crate) async fn info(socket: &Path) -> Result<LiveInfo, String> {
     info_for(socket, ROOT).await
 }
@@ -62,7 +66,7 @@ async fn info_for(socket: &Path, user: &str) -> Result<LiveInfo, String> {
         .unwrap_or_else(|_| Err("the cluster's node daemon does not answer".to_owned()))
 }
 
-/// Returns a section of this node's document, or the whole document for an empty name.
+/// Returns a section of this node's CIB, or the whole CIB if `name` is empty.
 pub(crate) async fn section(socket: &Path, name: &str) -> Result<Element, String> {
     let ask = async {
         let mut client = wire::client::cluster(socket)
@@ -79,7 +83,8 @@ pub(crate) async fn section(socket: &Path, name: &str) -> Result<Element, String
         .unwrap_or_else(|_| Err("the cluster's node daemon does not answer".to_owned()))
 }
 
-/// Tells how far this node has joined. The reason for a wait names only resources that the user may see.
+/// Returns this node's progress in joining the cluster. The reason for waiting names only resources
+/// that `user` may see.
 pub(crate) async fn join_state(paths: &Paths, user: &str) -> JoinState {
     let socket = paths.node_socket();
     let known = async {
@@ -97,7 +102,8 @@ pub(crate) async fn join_state(paths: &Paths, user: &str) -> JoinState {
     }
 }
 
-/// A node is online when the DC has taken it in; that is what status displays say, too.
+/// Computes the join state. As in the status output, a node is online once the DC has accepted it
+/// as a member.
 fn joined(info: &LiveInfo, status: &Element) -> JoinState {
     let taken_in = status.descendants().any(|element| {
         element.name() == "node_state"
@@ -115,7 +121,7 @@ fn joined(info: &LiveInfo, status: &Element) -> JoinState {
     JoinState { online, pending: !online && !info.leaving, waiting_for }
 }
 
-/// Tells the members' votes, by the node daemon's view and the votes that corosync.conf gives.
+/// Returns the quorum state, based on the current membership and the votes in corosync.conf.
 pub(crate) async fn quorum_state(paths: &Paths) -> Result<QuorumState, String> {
     let info = info(&paths.node_socket()).await?;
     let path = paths.corosync_conf();
@@ -145,7 +151,8 @@ fn votes(info: &LiveInfo, conf: &Conf) -> QuorumState {
     QuorumState { quorate: info.quorate, quorum, local, members, takes_tie_breaker }
 }
 
-/// Lets the running membership read corosync.conf again, on this host or on `all`; an empty answer when nothing runs.
+/// Reloads corosync.conf on this host, or on every host if `all` is set. Returns an empty string if
+/// the node daemon is not running.
 pub(crate) async fn reload(paths: &Paths, all: bool) -> Result<String, String> {
     let Ok(mut client) = wire::client::cluster(&paths.node_socket()).await else {
         return Ok(String::new());
@@ -162,7 +169,7 @@ pub(crate) async fn reload(paths: &Paths, all: bool) -> Result<String, String> {
     }
 }
 
-/// Takes nodes that are no members any more out of the document.
+/// Removes former members from the CIB.
 pub(crate) async fn remove_nodes(
     paths: &Paths,
     user: &str,
@@ -192,15 +199,15 @@ pub(crate) async fn remove_nodes(
     Ok(())
 }
 
-/// Has something deleted. A node that leaves changes who decides, so that for a moment nobody may:
-/// then it is tried again.
+/// Applies a deletion to the CIB. Retries while there is no DC, which can happen briefly after a
+/// node leaves.
 async fn persist(client: &mut ClusterClient<Channel>, change: Change) -> Result<(), String> {
     let mut attempts = 0;
     loop {
         let asked = client.apply(change.clone()).await;
         let outcome = asked.map_err(|status| status.message().to_owned())?.into_inner();
         match ExitCode::from_code(outcome.code) {
-            // What is not there need not be removed.
+            // An element that does not exist counts as removed.
             ExitCode::Ok | ExitCode::NoSuch => return Ok(()),
             ExitCode::NoDc | ExitCode::Indeterminate if attempts < ATTEMPTS_MAX => {
                 attempts += 1;

@@ -1,5 +1,5 @@
-//! Answers to clients that are not ours, such as the `pcs` that distributions have: some requests are answered in
-//! another form than to our own clients.
+//! Response formats for third-party clients, such as the upstream `pcs`. For some requests these
+//! clients expect a different format than Systole's `pcs`.
 
 use hyper::HeaderMap;
 use hyper::header::ACCEPT;
@@ -10,17 +10,18 @@ use status::live::LiveInfo;
 
 use crate::node_daemon;
 
-/// Whose program asks.
+/// The kind of program that sent a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Client {
-    /// Our `pcs`, on this host or another one, of whatever version.
+    /// Any version of Systole's `pcs`, local or remote.
     Ours,
-    /// Any other.
+    /// A third-party client.
     Other,
 }
 
 impl Client {
-    /// Tells them apart: HTTP libraries say which kinds of answers they accept, and our own client never did.
+    /// Detects the client kind. HTTP libraries send an `Accept` header, but no version of Systole's
+    /// client does.
     pub(crate) fn of(headers: &HeaderMap) -> Self {
         if headers.contains_key(ACCEPT) { Self::Other } else { Self::Ours }
     }
@@ -32,13 +33,13 @@ pub(crate) async fn quorum(paths: &Paths) -> String {
 }
 
 fn quorum_text(info: Option<&LiveInfo>) -> String {
-    // clients know a host without a running cluster by this very line
+    // Clients match this exact line to detect that the cluster is not running.
     let Some(info) = info else { return "Cannot initialize CMAP service\n".to_owned() };
     let style = MemberStyle { machine: true, ..MemberStyle::default() };
     corosync_text::quorum(&info.membership, style, &status::summary_text::now())
 }
 
-/// Turns what a reload said into the form that others read.
+/// Converts the result of a reload to the format that third-party clients expect.
 pub(crate) fn reloaded(said: Result<String, String>) -> Outcome {
     let (code, message) = match said {
         Ok(text) if text.is_empty() => (OutcomeCode::NotRunning, text),
@@ -48,7 +49,7 @@ pub(crate) fn reloaded(said: Result<String, String>) -> Outcome {
     Outcome { code, message }
 }
 
-/// Turns what the removal of nodes said into the form that others read.
+/// Converts the result of a node removal to the format that third-party clients expect.
 pub(crate) fn removed(said: Result<String, String>) -> Outcome {
     match said {
         Ok(message) => Outcome { code: OutcomeCode::Success, message },

@@ -1,4 +1,4 @@
-//! Answers of `/remote/NAME`: what this host does and tells for others.
+//! Handlers for the `/remote/NAME` requests.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,19 +26,20 @@ use crate::users::throttle::Source;
 use crate::users::tokens::{Tokens, TokensError};
 use crate::{booth, certificate, disks, executor, files, host_facts, node_daemon, sbd_state};
 
-/// Limits of a request's body. Anybody may send the smallest one. Keys and files take kilobytes, and a document may
-/// take megabytes.
+/// The body size limit in bytes for requests that need no permission. The higher limits below are
+/// for authorized requests, which can carry key files or a CIB of several megabytes.
 const OPEN_BODY_MAX: usize = 8 << 10;
 const READ_BODY_MAX: usize = 1 << 20;
 const BODY_MAX: usize = 64 << 20;
 
-/// The status is read from this host's node daemon, which answers at once when it runs.
+/// The timeout for short `pcs` commands such as `pcs status`. A running node daemon responds
+/// immediately.
 const STATUS_PATIENCE: Duration = Duration::from_secs(30);
 
-/// Logs may be large.
+/// The timeout for building a report, which can include large logs.
 const REPORT_PATIENCE: Duration = Duration::from_secs(240);
 
-/// Who destroys a cluster has stopped it, or does not care for how it ends.
+/// The time that `destroy` waits for a clean stop before it kills the daemons.
 const DESTROY_PATIENCE: Duration = Duration::from_secs(120);
 
 /// The sender of a request and the credentials in its headers.
@@ -52,14 +53,14 @@ pub(crate) struct Origin {
     pub(crate) acts_for: Option<String>,
 }
 
-/// A request that its sender may make. Its body has not been read yet.
+/// An authorized request whose body has not been read yet.
 #[derive(Debug)]
 pub(crate) struct Admitted {
     request: Request,
     source: Source,
-    /// The authenticated user; empty for a log-in.
+    /// The authenticated user. Empty for a login request.
     user: String,
-    /// The user whose access lists apply.
+    /// The user whose ACLs apply to the request.
     acl_user: String,
     restriction: Option<Restriction>,
 }
@@ -75,12 +76,12 @@ impl Admitted {
     }
 }
 
-/// An answer: an HTTP status and a text.
+/// An HTTP response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Reply {
-    /// 200 when it was done.
+    /// The HTTP status code, which is 200 on success.
     pub(crate) status: u16,
-    /// Text for people, or JSON.
+    /// Human-readable text or JSON.
     pub(crate) body: String,
 }
 
@@ -92,7 +93,7 @@ fn refused(body: impl Into<String>) -> Reply {
     Reply { status: 400, body: body.into() }
 }
 
-/// Turns what was done into a reply: a text, or one sentence why not.
+/// Converts `Ok` to a 200 response and `Err` to a 400 response.
 fn reply(result: Result<String, String>) -> Reply {
     match result {
         Ok(text) => ok(text),
@@ -107,20 +108,20 @@ fn json<T: serde::Serialize>(value: &T) -> Reply {
     }
 }
 
-/// Everything the answers need.
+/// The state shared by all request handlers.
 #[derive(Debug)]
 pub(crate) struct Remote {
     paths: Paths,
     services: Services,
     tokens: Mutex<Tokens>,
     certificate: Arc<Shown>,
-    /// Held while files of the cluster change, so that two requests do not mix.
+    /// A lock that serializes changes to the cluster files.
     files: Mutex<()>,
     logins: Arc<Logins>,
 }
 
 impl Remote {
-    /// Loads what this host has given out.
+    /// Creates the handler state and validates the file of issued tokens.
     pub(crate) fn new(
         paths: Paths,
         services: Services,
@@ -173,7 +174,7 @@ impl Remote {
         Ok(Admitted { request, source, user: caller.user, acl_user, restriction })
     }
 
-    /// Answers one request.
+    /// Handles an authorized request.
     pub(crate) async fn answer(
         self: &Arc<Self>,
         admitted: Admitted,
@@ -181,10 +182,11 @@ impl Remote {
         form: Form,
     ) -> Reply {
         if admitted.request == Request::Auth {
-            // A log-in that waits for its turn ends with its connection.
+            // A login is not spawned as a task, so that a queued login is cancelled when its
+            // connection closes.
             return self.give_token(admitted.source, &form).await;
         }
-        // A client that goes away must not leave work half done.
+        // Run the request in a task, so that a client disconnect cannot leave it half done.
         let this = Arc::clone(self);
         let work = tokio::spawn(async move { this.act(&admitted, client, &form).await });
         work.await.unwrap_or_else(|_| Reply {
@@ -237,7 +239,8 @@ impl Remote {
             Request::GetCorosyncConf => reply(self.get_corosync_conf()),
             Request::SetCorosyncConf => reply(self.set_corosync_conf(form).await),
             Request::ReloadCorosyncConf => {
-                // others ask one host only, as corosync tells the rest
+                // Third-party clients contact only one host and expect it to pass the reload on, as
+                // corosync does.
                 let all = form.flag("all") || client == Client::Other;
                 let reloaded = node_daemon::reload(&self.paths, all).await;
                 match client {
@@ -277,7 +280,8 @@ impl Remote {
             Request::SetSbdConfig => reply(self.set_sbd(form).await),
             Request::SbdEnable => reply(self.enable_sbd(true).await),
             Request::SbdDisable => reply(self.enable_sbd(false).await),
-            // a node without sbd is never taken for off
+            // Nothing needs to change, because a node without sbd is never assumed to have fenced
+            // itself.
             Request::ZeroWatchdogTimeout => ok(""),
             Request::RemoveWatchdogTimeout => reply(self.remove_watchdog_timeout(admitted).await),
             Request::ClusterStatus => reply(status(admitted, form).await),
@@ -306,7 +310,7 @@ impl Remote {
         }
     }
 
-    /// Finds out who asks; `None` when that cannot be proven.
+    /// Authenticates the sender by token or by local uid. Returns `None` if authentication fails.
     async fn caller(&self, origin: &Origin) -> Option<Caller> {
         let named = match &origin.token {
             Some(token) => self.tokens.lock().await.user_of(token).unwrap_or_else(|error| {
@@ -324,7 +328,8 @@ impl Remote {
         Some(Caller { user, groups })
     }
 
-    /// Gives a token for a right user and password; an empty text for a wrong one.
+    /// Issues a token if the user name and password are correct. Responds with an empty body if
+    /// they are wrong.
     async fn give_token(&self, source: Source, form: &Form) -> Reply {
         let user = form.get("username");
         match self.logins.check(&self.paths, source, user, form.get("password")).await {
@@ -373,7 +378,8 @@ impl Remote {
     }
 
     async fn stop(&self, form: &Form) -> Result<String, String> {
-        // `force` is what pcs says for "the loss of quorum is known"; that was judged before asking
+        // The `force` field is ignored. It only overrides the quorum loss check, which `pcs` makes
+        // before sending the request.
         self.services.stop(&self.paths, form.flag("all"), form.flag("kill")).await?;
         Ok("Cluster stopped".to_owned())
     }
@@ -385,13 +391,13 @@ impl Remote {
 
     async fn destroy(&self, form: &Form) -> Result<String, String> {
         let _held = self.files.lock().await;
-        // In order first: what runs here must not go on running without a cluster.
+        // Try a clean stop first, so that no resources keep running without a cluster.
         let orderly = self.services.stop(&self.paths, form.flag("all"), false);
         if !matches!(tokio::time::timeout(DESTROY_PATIENCE, orderly).await, Ok(Ok(()))) {
             tracing::warn!("the cluster did not stop in order, ending it for destroy");
             self.services.stop(&self.paths, false, true).await?;
         }
-        // one that is restored at once starts with its host as before
+        // A cluster that is about to be restored keeps its autostart settings.
         if !form.flag("restores") {
             self.services.enable(&self.paths, false).await?;
             if let Err(error) = self.services.enable_sbd(false).await {
@@ -498,7 +504,7 @@ impl Remote {
         Ok(if enabled { "SBD enabled" } else { "SBD disabled" }.to_owned())
     }
 
-    /// A cluster that is down keeps the time that it has.
+    /// Removes the `stonith-watchdog-timeout` property. Does nothing if this node is not online.
     async fn remove_watchdog_timeout(&self, admitted: &Admitted) -> Result<String, String> {
         if node_daemon::join_state(&self.paths, &admitted.acl_user).await.online {
             let words = ["property", "set", "stonith-watchdog-timeout=", "--force"];
@@ -527,7 +533,7 @@ impl Remote {
     async fn set_password(&self, source: Source, form: &Form) -> Result<String, String> {
         only_root(source, "set the cluster's password")?;
         let (path, password) = (self.paths.pcsd_password(), form.get("password").to_owned());
-        // its derivation takes a while on purpose, and others are served meanwhile
+        // Key derivation is deliberately slow, so it must not block other requests.
         let set = tokio::task::spawn_blocking(move || password::set(&path, &password)).await;
         set.map_err(|error| error.to_string())?.map_err(|error| model::with_causes(&error))?;
         tracing::info!("the password of '{SUPERUSER}' was set");
@@ -535,7 +541,7 @@ impl Remote {
     }
 }
 
-/// Refuses what only root on this host may do.
+/// Returns an error unless the sender is root on this host.
 fn only_root(source: Source, what: &str) -> Result<(), String> {
     if source == Source::User(0) {
         Ok(())
@@ -556,7 +562,7 @@ async fn status(admitted: &Admitted, form: &Form) -> Result<String, String> {
     Ok(String::from_utf8_lossy(&printed).into_owned())
 }
 
-/// Returns the archive that `pcs cluster report --local` makes of this host.
+/// Runs `pcs cluster report --local` and returns the archive in base64.
 async fn report(admitted: &Admitted, form: &Form) -> Result<String, String> {
     let (from, to) = (form.get("from"), form.get("to"));
     let words = ["cluster", "report", "--local", "--from", from, "--to", to, "-"];
@@ -564,10 +570,11 @@ async fn report(admitted: &Admitted, form: &Form) -> Result<String, String> {
     Ok(base64::Engine::encode(&base64::engine::general_purpose::STANDARD, printed))
 }
 
-/// Runs a command of pcs for the sender of a request and returns its output.
+/// Runs a `pcs` command on behalf of the sender of a request and returns its output.
 ///
-/// The command has the sender's uid and groups, because it may run agents with the sender's parameters. It stays
-/// root for hacluster and for requests that need the right `full`. In each case the sender's access lists apply.
+/// The command runs with the sender's uid and groups, because it may run agents with the sender's
+/// parameters. It runs as root for hacluster and for requests that need the `full` permission. The
+/// sender's ACLs always apply.
 async fn run_pcs(
     admitted: &Admitted,
     words: &[&str],

@@ -1,5 +1,7 @@
-//! The sbd daemon on a host without systemd: it starts before the cluster's daemons, which must not run
-//! unguarded, and ends after them.
+//! Supervises the sbd daemon on a host without systemd.
+//!
+//! sbd starts before the cluster daemons and stops after them, so that they never run without its
+//! protection.
 
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -18,49 +20,50 @@ use crate::settings;
 use crate::store::{self, PUBLIC, StoreError};
 use crate::supervisor::when_ended;
 
-/// There when the daemon starts with the cluster.
+/// A marker file that exists if sbd is enabled to start with the cluster.
 const MARKER: &str = "/var/lib/pcsd/sbd-enabled";
 
-/// A daemon that dies is back before the watchdog notices.
+/// The delay before restarting sbd. It is short so that the watchdog does not expire.
 const RESTART_PAUSE: Duration = Duration::from_millis(50);
 
-/// It ends within milliseconds once nobody relies on it.
+/// The timeout for sbd to exit. It normally exits within milliseconds once the cluster no longer
+/// relies on it.
 const END_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// How often the end is looked for.
+/// The polling interval while waiting for sbd to exit.
 const INTERVAL: Duration = Duration::from_millis(20);
 
-/// The longest sentence that a daemon says about itself.
+/// The maximum size of an `sd_notify` message.
 const NOTE_BYTES_MAX: usize = 4096;
 
-/// See the module.
+/// A handle that starts, restarts and stops the sbd daemon.
 #[derive(Clone, Debug)]
 pub(crate) struct SbdDaemon {
     paths: Paths,
     program: PathBuf,
-    /// It is started again when it dies.
+    /// `true` if sbd should be restarted when it exits.
     is_wanted: Arc<AtomicBool>,
-    /// A task waits for its end.
+    /// `true` while a task is waiting for sbd to exit.
     is_watched: Arc<AtomicBool>,
 }
 
-/// The process of the daemon.
+/// A running sbd process.
 #[derive(Debug)]
 enum Process {
     Child(Child),
-    /// An earlier pcsd has started it.
+    /// A process that this pcsd did not start. The channel closes when the process exits.
     Adopted(oneshot::Receiver<()>),
 }
 
 impl Process {
-    /// Waits for its end; returns how that was.
+    /// Waits for the process to exit and returns a description of its exit status.
     async fn end(&mut self) -> String {
         match self {
             Self::Child(child) => {
                 child.wait().await.map_or_else(|error| error.to_string(), |end| end.to_string())
             }
             Self::Adopted(ended) => {
-                // only a parent hears more than that
+                // Only the parent process can get the exit status.
                 let _ended = ended.await;
                 "unknown".to_owned()
             }
@@ -69,19 +72,19 @@ impl Process {
 }
 
 impl SbdDaemon {
-    /// `program sbd watch` must be the daemon.
+    /// Creates a handle that runs sbd as `program sbd watch`.
     pub(crate) fn new(paths: Paths, program: PathBuf) -> Self {
         Self { paths, program, is_wanted: Arc::default(), is_watched: Arc::default() }
     }
 
-    /// Takes over the daemon that an earlier pcsd has started.
+    /// Adopts a running sbd that an earlier pcsd started, if sbd is enabled.
     pub(crate) fn take_over(&self) {
         if self.is_enabled() && self.adopt() {
             tracing::info!("sbd runs already and guards this host");
         }
     }
 
-    /// Brings a daemon that runs already back when it dies; false when none runs.
+    /// Starts supervising an sbd that is already running. Returns `false` if there is none.
     fn adopt(&self) -> bool {
         let Some(process) = self.running() else { return false };
         match process {
@@ -92,12 +95,12 @@ impl SbdDaemon {
         true
     }
 
-    /// Returns the daemon that runs already, whoever has started it.
+    /// Returns the running sbd process, regardless of who started it.
     fn running(&self) -> Option<std::io::Result<Process>> {
         let running = || sbd::process_id(&self.paths).and_then(Pid::from_raw);
         let process = running()?;
         let opened = pidfd_open(process, PidfdFlags::NONBLOCK).map_err(std::io::Error::from);
-        // only now the number cannot change hands any more
+        // Check again with the pidfd open, in case the pid was reused in between.
         if running() != Some(process) {
             return None;
         }
@@ -106,7 +109,8 @@ impl SbdDaemon {
         Some(watched.map(|()| Process::Adopted(ended)))
     }
 
-    /// Has one task bring it back when it dies; two would start it against each other.
+    /// Spawns the task that restarts sbd, unless one exists already. Two such tasks would race to
+    /// start it.
     fn watch(&self, process: Process) {
         self.is_wanted.store(true, Ordering::Release);
         if self.is_watched.swap(true, Ordering::AcqRel) {
@@ -119,12 +123,12 @@ impl SbdDaemon {
         });
     }
 
-    /// Tells whether it is to start with the cluster.
+    /// Returns `true` if sbd is enabled to start with the cluster.
     pub(crate) fn is_enabled(&self) -> bool {
         self.paths.at(MARKER).exists()
     }
 
-    /// Has it start with the cluster, or not.
+    /// Sets whether sbd starts with the cluster.
     pub(crate) fn enable(&self, enabled: bool) -> Result<(), StoreError> {
         let text = "pcsd starts sbd before the cluster; see 'pcs stonith sbd disable'\n";
         match enabled {
@@ -133,10 +137,10 @@ impl SbdDaemon {
         }
     }
 
-    /// Starts it where it is enabled; answered when it guards this host.
+    /// Starts sbd if it is enabled, and waits until it is ready.
     ///
     /// # Errors
-    /// Why it does not, in one sentence.
+    /// Fails if sbd cannot be spawned or exits before it is ready.
     pub(crate) async fn start(&self) -> Result<(), String> {
         if !self.is_enabled() || self.adopt() {
             return Ok(());
@@ -183,12 +187,13 @@ impl SbdDaemon {
         command.args(["sbd", "watch"]).env(SOCKET_VARIABLE, self.notify_path());
         command.envs(settings::of_cluster(&self.paths).unwrap_or_default());
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).current_dir("/");
-        // a Ctrl-C that is meant for pcsd is not meant for the guard of this host
+        // Use a separate process group, so that a Ctrl-C for pcsd does not reach sbd.
         let started = command.process_group(0).spawn();
         started.map_err(|error| format!("cannot start 'systole sbd watch': {error}"))
     }
 
-    /// Brings it back when it dies. With a watchdog the host would be reset soon.
+    /// Restarts sbd whenever it exits unexpectedly. Otherwise the watchdog would soon reset the
+    /// host.
     async fn keep(&self, mut process: Process) {
         loop {
             let ended = process.end().await;
@@ -201,7 +206,7 @@ impl SbdDaemon {
                 if !self.is_wanted.load(Ordering::Acquire) {
                     return;
                 }
-                // somebody may have started it by hand
+                // An administrator may have started sbd manually in the meantime.
                 let started = match self.running() {
                     Some(process) => process.map_err(|error| error.to_string()),
                     None => self.spawn().map(Process::Child),
@@ -214,8 +219,10 @@ impl SbdDaemon {
         }
     }
 
-    /// Ends it after the cluster was left here. It stays as long as somebody relies on it, and one that
-    /// does not start with the cluster does not end with it.
+    /// Stops sbd after this node has left the cluster.
+    ///
+    /// sbd keeps running while the cluster still relies on it. If sbd is disabled and was not
+    /// started with the cluster, it is not stopped.
     pub(crate) async fn stop(&self) {
         let was_started = self.is_wanted.swap(false, Ordering::AcqRel);
         if !was_started && !self.is_enabled() {
@@ -255,7 +262,7 @@ mod tests {
         fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
         let daemon = SbdDaemon::new(paths.clone(), program);
         daemon.enable(true).unwrap();
-        // it holds its pid file for its whole life
+        // A real sbd keeps its pid file locked for as long as it runs.
         let mut earlier = Command::new("sleep").arg("600").kill_on_drop(true).spawn().unwrap();
         let pid_file = paths.at("/run/sbd.pid");
         fs::create_dir_all(pid_file.parent().unwrap()).unwrap();

@@ -1,4 +1,4 @@
-//! What this host says about its sbd daemon, and its settings.
+//! Reports the state of this host's sbd daemon, and reads and writes its settings.
 
 use std::path::Path;
 
@@ -8,7 +8,7 @@ use pcs::cluster::sbd_settings::{DiskState, SbdFacts, SbdService, SbdState, Watc
 use crate::form::Form;
 use crate::store::{self, PUBLIC};
 
-/// Looks at what the daemon is to use: a watchdog and disks.
+/// Checks the watchdog device and the disks that a request names for use by sbd.
 pub(crate) fn state(paths: &Paths, sbd: SbdService, form: &Form) -> Result<SbdState, String> {
     let watchdog = Some(form.get("watchdog")).filter(|path| !path.is_empty()).map(|path| {
         let (exist, is_supported) =
@@ -27,7 +27,7 @@ pub(crate) fn state(paths: &Paths, sbd: SbdService, form: &Form) -> Result<SbdSt
     Ok(SbdState { sbd, watchdog, device_list: disks.into_iter().map(disk).collect() })
 }
 
-/// Returns the facts about the daemon, if it runs.
+/// Returns facts about sbd, or `None` if it is not running or its settings cannot be read.
 pub(crate) fn facts(paths: &Paths) -> Option<SbdFacts> {
     sbd::process_id(paths)?;
     let settings = sbd::settings::Settings::of_host(paths, &sbd::Options::default()).ok()?;
@@ -39,7 +39,7 @@ pub(crate) fn facts(paths: &Paths) -> Option<SbdFacts> {
     })
 }
 
-/// Returns the daemon's settings.
+/// Returns the content of the sbd settings file.
 pub(crate) fn settings(paths: &Paths) -> Result<String, String> {
     for path in paths.settings("sbd") {
         if let Some(text) = store::read_text(&path).map_err(|error| model::with_causes(&error))? {
@@ -49,7 +49,7 @@ pub(crate) fn settings(paths: &Paths) -> Result<String, String> {
     Err("this host has no settings of sbd".to_owned())
 }
 
-/// Writes the daemon's settings; they count from its next start.
+/// Validates and writes the sbd settings file. The settings take effect when sbd next starts.
 pub(crate) fn set(paths: &Paths, text: &str) -> Result<(), String> {
     sbd::settings::Settings::read(text, "", &sbd::Options::default())?;
     let all = paths.settings("sbd");

@@ -1,5 +1,5 @@
-//! The cluster's services on this host: through systemd where it is PID 1, else by our own
-//! supervisor.
+//! Controls the cluster services on this host, through systemd if it is PID 1 and through pcsd's
+//! own supervisor otherwise.
 
 use std::time::Duration;
 
@@ -13,26 +13,27 @@ use crate::supervisor::Supervisor;
 use crate::supervisor::core::Daemon;
 use crate::systemd::{EXECUTOR_UNIT, PCSD_UNIT, SBD_UNIT, Systemd, UNIT};
 
-/// A minute is enough for a network to come up.
+/// The number of autostart attempts. Together they last about a minute, which is enough for the
+/// network to come up.
 const AUTOSTART_ATTEMPTS: u32 = 12;
 const AUTOSTART_PAUSE: Duration = Duration::from_secs(5);
 
-/// How this host starts and stops things.
+/// The service manager of this host.
 #[derive(Clone, Debug)]
 pub(crate) enum Services {
     /// systemd is PID 1.
     Systemd(Systemd),
-    /// pcsd does it itself.
+    /// pcsd supervises the daemons itself.
     Supervised(Supervisor, SbdDaemon),
 }
 
 impl Services {
-    /// Finds out how things are started on this host and takes over what already runs.
+    /// Detects this host's service manager and adopts daemons that are already running.
     ///
     /// # Errors
-    /// The runtime directory cannot be used.
+    /// Fails if the runtime directory cannot be used.
     pub(crate) fn find(paths: &Paths) -> Result<Self, StoreError> {
-        // What sd_booted(3) asks.
+        // This is the same check as in sd_booted(3).
         if paths.at("/run/systemd/system").is_dir() {
             return Ok(Self::Systemd(Systemd::default()));
         }
@@ -44,10 +45,7 @@ impl Services {
         Ok(Self::Supervised(supervisor, sbd))
     }
 
-    /// Starts the cluster here; answered when its daemons are up.
-    ///
-    /// # Errors
-    /// Why they are not, in one sentence.
+    /// Starts the cluster on this host and waits until its daemons are ready.
     pub(crate) async fn start(&self) -> Result<(), String> {
         match self {
             Self::Systemd(systemd) => match systemd.run(&["start", UNIT]).await {
@@ -70,16 +68,15 @@ impl Services {
         }
     }
 
-    /// Leaves the cluster and ends its daemons.
-    ///
-    /// # Errors
-    /// Why they still run, in one sentence.
+    /// Leaves the cluster and stops its daemons. `all` means that every node is being stopped, and
+    /// `force` kills the daemons.
     pub(crate) async fn stop(&self, paths: &Paths, all: bool, force: bool) -> Result<(), String> {
         match self {
             Self::Systemd(systemd) if force => systemd.kill().await,
             Self::Systemd(systemd) => {
                 let states = systemd.states(&[UNIT]).await.unwrap_or_default();
-                // The unit's own stop would not know that every node is asked.
+                // Send the leave request directly, because stopping the unit cannot pass on that
+                // every node is being stopped.
                 if states.values().any(|state| state.running)
                     && let Err(error) = crate::node_daemon::leave(&paths.node_socket(), all).await
                 {
@@ -95,10 +92,7 @@ impl Services {
         }
     }
 
-    /// Lets the cluster start with the host, or not.
-    ///
-    /// # Errors
-    /// Why that could not be noted, in one sentence.
+    /// Sets whether the cluster starts at boot.
     pub(crate) async fn enable(&self, paths: &Paths, enabled: bool) -> Result<(), String> {
         match self {
             Self::Systemd(systemd) => {
@@ -119,10 +113,7 @@ impl Services {
         }
     }
 
-    /// Starts the sbd daemon with the cluster, or not.
-    ///
-    /// # Errors
-    /// Why that could not be noted, in one sentence.
+    /// Sets whether sbd starts with the cluster.
     pub(crate) async fn enable_sbd(&self, enabled: bool) -> Result<(), String> {
         match self {
             Self::Systemd(systemd) => {
@@ -135,10 +126,10 @@ impl Services {
         }
     }
 
-    /// Returns what the sbd daemon does.
+    /// Returns whether sbd is enabled and running.
     ///
     /// # Errors
-    /// systemd does not say.
+    /// Fails if systemd cannot be queried.
     pub(crate) async fn sbd(&self, paths: &Paths) -> Result<SbdService, String> {
         let running = sbd::process_id(paths).is_some();
         let enabled = match self {
@@ -150,9 +141,10 @@ impl Services {
         Ok(SbdService { installed: true, enabled, running })
     }
 
-    /// Starts the cluster if it was enabled and nothing else starts it. A host that was just booted
-    /// may not have its addresses yet, so a failure is tried again for a while, unless somebody has
-    /// stopped the cluster.
+    /// Starts the cluster if it is enabled and the host has no systemd.
+    ///
+    /// A freshly booted host may not have its addresses yet, so a failed start is retried for a
+    /// while. A stop request ends the retries.
     pub(crate) async fn autostart(&self, paths: &Paths) {
         let Self::Supervised(supervisor, _) = self else { return };
         for _ in 0..AUTOSTART_ATTEMPTS {
@@ -170,7 +162,8 @@ impl Services {
         }
     }
 
-    /// Says for the end of which daemon this host waits, if it does.
+    /// Returns a message naming a daemon that has been signalled to stop but has not exited, if
+    /// there is one.
     pub(crate) async fn ending(&self) -> Option<String> {
         let Self::Supervised(supervisor, _) = self else { return None };
         let status = supervisor.status().await.ok()?;
@@ -179,10 +172,11 @@ impl Services {
         Some(format!("'systole {}' was told to end and has not yet", daemon.program()))
     }
 
-    /// Returns the state of the services people know: `corosync`, `pacemaker`, `pcsd`.
+    /// Returns the daemon states under the traditional service names `corosync`, `pacemaker` and
+    /// `pcsd`.
     ///
     /// # Errors
-    /// pcsd is ending.
+    /// Fails if systemd cannot be queried or pcsd is shutting down.
     pub(crate) async fn states(
         &self,
         paths: &Paths,
@@ -249,7 +243,7 @@ mod tests {
             std::fs::create_dir_all(directory).unwrap();
         }
         std::fs::write(&marker, "").unwrap();
-        // a daemon that is never up
+        // This daemon never becomes ready.
         let program = root.path().join("daemon");
         let script = format!("#!/bin/sh\necho $1 >> {}\nexec sleep 600\n", begun.display());
         std::fs::write(&program, script).unwrap();

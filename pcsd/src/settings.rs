@@ -8,37 +8,36 @@ use pcs::cluster::known_hosts::DEFAULT_PORT;
 
 use crate::store::{self, StoreError};
 
-/// What the file says, with defaults for what it does not.
+/// pcsd's settings, with defaults applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Settings {
-    /// Where to listen; several addresses are allowed.
+    /// The addresses to listen on.
     pub(crate) listen: Vec<SocketAddr>,
-    /// Log what is asked and answered.
+    /// `true` if debug logging, which includes requests, is enabled.
     pub(crate) debug: bool,
 }
 
 impl Default for Settings {
     fn default() -> Self {
-        // Both families: a socket on [::] takes IPv4 too.
+        // A socket bound to `[::]` accepts both IPv6 and IPv4.
         let any = IpAddr::V6(Ipv6Addr::UNSPECIFIED);
         Self { listen: vec![SocketAddr::new(any, DEFAULT_PORT)], debug: false }
     }
 }
 
-/// Why the settings cannot be used.
+/// An error in loading the settings.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SettingsError {
     /// The file cannot be read.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// A line is wrong.
+    /// A line is invalid.
     #[error("{path}:{line}: {what}")]
     Line {
-        /// Which file.
         path: String,
-        /// Which line, from 1.
+        /// The line number, starting at 1.
         line: usize,
-        /// What is wrong and what would be right.
+        /// A description of the problem and of the valid values.
         what: String,
     },
 }
@@ -57,8 +56,8 @@ pub(crate) fn load(paths: &Paths) -> Result<Settings, SettingsError> {
     Ok(Settings::default())
 }
 
-/// Returns what systemd would give the cluster's daemons from their files of settings: the later
-/// file counts.
+/// Returns the environment variables that systemd would load for the cluster daemons from their
+/// settings files. Later files override earlier ones.
 pub(crate) fn of_cluster(paths: &Paths) -> Result<BTreeMap<String, String>, StoreError> {
     let mut all = BTreeMap::new();
     for path in paths.settings("pacemaker") {
@@ -69,7 +68,7 @@ pub(crate) fn of_cluster(paths: &Paths) -> Result<BTreeMap<String, String>, Stor
     Ok(all)
 }
 
-/// Reads lines `NAME=value`; names that are not ours are allowed.
+/// Parses `NAME=value` lines, ignoring unknown names.
 fn parse(text: &str) -> Result<Settings, (usize, String)> {
     let mut port = DEFAULT_PORT;
     let mut addresses: Vec<IpAddr> = Vec::new();

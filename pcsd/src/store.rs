@@ -1,4 +1,4 @@
-//! Files of the host: read whole, replaced whole, never seen half written.
+//! Reads, atomically replaces and removes files on this host.
 
 use std::fs;
 use std::io;
@@ -9,44 +9,35 @@ use exec::files::Keeping;
 
 const OWNER_MAY_READ: u32 = 0o400;
 
-/// Why a file could not be read, written or removed.
+/// An error in reading, writing or removing a file.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StoreError {
-    /// Reading failed.
     #[error("cannot read '{path}'")]
     Read {
-        /// Which file.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
-    /// Writing failed.
     #[error("cannot write '{path}'")]
     Write {
-        /// Which file.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
-    /// Removing failed.
     #[error("cannot remove '{path}'")]
     Remove {
-        /// Which file.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
 }
 
-/// Readable by root only: keys, tokens, passwords.
+/// The file mode for keys, tokens and passwords: accessible only by root.
 pub(crate) const SECRET: u32 = 0o600;
-/// Readable by all.
+/// The file mode for world-readable files.
 pub(crate) const PUBLIC: u32 = 0o644;
 
-/// Reads a file; `None` when it is not there.
+/// Reads a file, or returns `None` if it does not exist.
 pub(crate) fn read(path: &Path) -> Result<Option<Vec<u8>>, StoreError> {
     match fs::read(path) {
         Ok(bytes) => Ok(Some(bytes)),
@@ -55,7 +46,7 @@ pub(crate) fn read(path: &Path) -> Result<Option<Vec<u8>>, StoreError> {
     }
 }
 
-/// Reads a text file; `None` when it is not there.
+/// Reads a UTF-8 file, or returns `None` if it does not exist.
 pub(crate) fn read_text(path: &Path) -> Result<Option<String>, StoreError> {
     let Some(bytes) = read(path)? else { return Ok(None) };
     String::from_utf8(bytes).map(Some).map_err(|error| StoreError::Read {
@@ -64,8 +55,8 @@ pub(crate) fn read_text(path: &Path) -> Result<Option<String>, StoreError> {
     })
 }
 
-/// Replaces a file: after a power loss the old or the new content is there, nothing between. A file that was closed
-/// to others stays closed.
+/// Replaces a file atomically, even across a power loss. An existing file never becomes accessible
+/// to more users.
 pub(crate) fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), StoreError> {
     let before = fs::metadata(path).map_or(mode, |about| about.permissions().mode() & 0o777);
     let mode = mode & (before | OWNER_MAY_READ);
@@ -73,7 +64,7 @@ pub(crate) fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), StoreErr
         .map_err(|source| StoreError::Write { path: path.into(), source })
 }
 
-/// Removes a file or a directory with all in it; says whether there was one.
+/// Removes a file or a directory tree. Returns `false` if the path did not exist.
 pub(crate) fn remove(path: &Path) -> Result<bool, StoreError> {
     let removed = match fs::symlink_metadata(path) {
         Ok(metadata) if metadata.is_dir() => fs::remove_dir_all(path),

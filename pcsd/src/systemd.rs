@@ -1,34 +1,34 @@
-//! The cluster's units, asked for and told through `systemctl`.
+//! Queries and controls the cluster's systemd units through `systemctl`.
 
 use std::collections::BTreeMap;
 use std::process::Stdio;
 
 use tokio::process::Command;
 
-/// The unit that runs the node daemon; it pulls the executor's unit in, and `corosync.service` is
-/// another name of it.
+/// The unit that runs the node daemon. It pulls in the executor's unit and has the alias
+/// `corosync.service`.
 pub(crate) const UNIT: &str = "pacemaker.service";
 /// The unit that runs the executor.
 pub(crate) const EXECUTOR_UNIT: &str = "systole-lrmd.service";
-/// The unit that guards this host; where it is enabled, it starts before the node daemon.
+/// The unit that runs sbd. If enabled, it starts before the node daemon.
 pub(crate) const SBD_UNIT: &str = "sbd.service";
-/// The unit that runs this daemon.
+/// The unit that runs pcsd.
 pub(crate) const PCSD_UNIT: &str = "pcsd.service";
 
-/// The way to systemd.
+/// A wrapper around the `systemctl` program.
 #[derive(Clone, Debug)]
 pub(crate) struct Systemd {
     program: String,
 }
 
-/// What systemd knows of a unit.
+/// The state of a systemd unit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct UnitState {
-    /// Its processes are there.
+    /// `true` if the unit is active or reloading.
     pub(crate) running: bool,
-    /// It starts with the host.
+    /// `true` if the unit starts at boot.
     pub(crate) enabled: bool,
-    /// What its daemon said last about itself.
+    /// The last status text that the unit's daemon reported.
     pub(crate) note: Option<String>,
 }
 
@@ -39,7 +39,7 @@ impl Default for Systemd {
 }
 
 impl Systemd {
-    /// Runs systemctl and returns its output; an error is its own words.
+    /// Runs `systemctl` and returns its stdout. On failure, the error includes its stderr.
     pub(crate) async fn run(&self, arguments: &[&str]) -> Result<String, String> {
         let output = Command::new(&self.program)
             .args(arguments)
@@ -55,12 +55,12 @@ impl Systemd {
         Err(format!("systemctl {} failed: {words}", arguments.join(" ")))
     }
 
-    /// Ends the cluster's daemons at once, and nothing else: what their agents have started (a
-    /// database) is in the same units and goes on.
+    /// Kills only the main processes of the cluster's units. Services that agents started, such as
+    /// databases, belong to the same units and keep running.
     pub(crate) async fn kill(&self) -> Result<(), String> {
-        // a unit that is being stopped is not started again when its daemon dies
+        // Queue the stop first, so that systemd does not restart the killed daemons.
         self.run(&["stop", "--no-block", UNIT, EXECUTOR_UNIT]).await?;
-        // `--kill-whom`, by the name that older versions of systemd know as well
+        // Use `--kill-who`, because older versions of systemd do not accept `--kill-whom`.
         let kill = ["kill", "--kill-who=main", "--signal=SIGKILL", UNIT, EXECUTOR_UNIT];
         if let Err(error) = self.run(&kill).await {
             tracing::info!(error, "no daemon was there to be killed");
@@ -68,7 +68,7 @@ impl Systemd {
         self.run(&["stop", UNIT, EXECUTOR_UNIT]).await.map(drop)
     }
 
-    /// Returns what systemd knows of units, by their names; one question for all.
+    /// Returns the states of the given units by name, using a single `systemctl` call.
     pub(crate) async fn states(
         &self,
         units: &[&str],
@@ -79,7 +79,7 @@ impl Systemd {
     }
 }
 
-/// Reads blocks of `NAME=value`, one for each unit.
+/// Parses the output of `systemctl show`, which has one block of `NAME=value` lines per unit.
 fn parse(text: &str) -> BTreeMap<String, UnitState> {
     let block = |block: &str| {
         let value = |name: &str| {
@@ -100,7 +100,7 @@ mod tests {
 
     use super::*;
 
-    /// A systemctl that notes what it is asked and prints what it should.
+    /// Creates a fake `systemctl` that records its arguments and outputs `prints`.
     fn noting(directory: &std::path::Path, prints: &str) -> Systemd {
         let program = directory.join("systemctl");
         let notes = directory.join("notes");

@@ -1,5 +1,6 @@
-//! Plans a document: `plan -x FILE [-G GRAPH] [-D DOT] [-s]` (for development); `plan -x FILE -Q`
-//! only plans, and throws the graph away, for profiles.
+//! A development tool that runs the scheduler on a CIB: `plan -x FILE [-G GRAPH] [-D DOT] [-s]`.
+//!
+//! `plan -x FILE -Q` discards the output, for profiling.
 fn main() {
     let args: Vec<String> = std::env::args().collect();
     let value = |name: &str| args.iter().position(|a| a == name).map(|at| args[at + 1].clone());

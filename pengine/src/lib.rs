@@ -1,19 +1,19 @@
-//! The scheduler: one document and one instant in, one plan out.
+//! The scheduler, which computes a plan from a CIB and a point in time.
 //!
-//! Pure and deterministic: it reads no clock, no file and no environment.
+//! It is pure and deterministic: it reads no clock, no file and no environment variable.
 //!
-//! Each phase has a folder and takes what the one before gave:
+//! Each phase is a module that consumes the output of the previous phase:
 //!
-//! 1. `read` turns the document into nodes and resources with their present state.
-//! 2. `constraints` applies locations, colocations, orders and tickets.
+//! 1. `read` unpacks the CIB into nodes and resources with their current state.
+//! 2. `constraints` applies locations, colocations, orderings and tickets.
 //! 3. `place` chooses a node and a role for each resource.
-//! 4. `actions` makes the operations that lead from the present state to that.
-//! 5. `order` says which actions wait for which, and which cannot run.
+//! 4. `actions` creates the operations that lead from the current to the target state.
+//! 5. `order` determines which actions wait for which, and which cannot run.
 //! 6. `graph` writes the transition graph.
 //!
-//! `state` and `basics` hold the types that the phases share. `report` explains and checks a finished plan, and
-//! `excerpt` leaves out of a document what an answer does not depend on. No phase uses a later one; `tests/tidy.rs`
-//! checks that.
+//! `state` and `basics` hold the types that the phases share. `report` explains and checks a
+//! finished plan. `excerpt` reduces a CIB to the parts that a query needs. No phase depends on a
+//! later one, which `tests/tidy.rs` checks.
 
 mod actions;
 mod basics;
@@ -41,13 +41,13 @@ pub use state::properties::{ClusterOptions, cluster_options};
 use cib::Element;
 use model::WallTime;
 
-/// Decides what must be done, given a document (with its status) and an instant.
+/// Computes the plan for a CIB, including its status section, at the time `now`.
 pub fn schedule(input: &Element, now: WallTime, options: &Options) -> Plan {
     schedule_into(input, now, options, Tree::default())
 }
 
-/// As [`schedule`], with the transition graph going where `graph` takes it: a large one need not
-/// be built as a tree to be stored.
+/// Like [`schedule`], but streams the transition graph to `graph`, so that a large graph need not
+/// be built in memory.
 pub fn schedule_into<M: Markup>(
     input: &Element,
     now: WallTime,
@@ -58,7 +58,7 @@ pub fn schedule_into<M: Markup>(
     graph::writer::build(decide(input, now, options, record), options, graph)
 }
 
-/// All phases but the last.
+/// Runs all phases except for writing the graph.
 fn decide(
     input: &Element,
     now: WallTime,
@@ -72,8 +72,8 @@ fn decide(
     order::flags::relate(planned)
 }
 
-/// Digests the parameters of an operation, given the graph's `<attributes>`, as histories record
-/// it (`op-digest`).
+/// Computes an operation's `op-digest`, as recorded in its history, from its `<attributes>` in the
+/// transition graph.
 pub fn operation_digest(
     attributes: &std::collections::BTreeMap<String, String>,
     interval_ms: u64,

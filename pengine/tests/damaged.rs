@@ -1,4 +1,4 @@
-//! Damaged documents: whatever they say, a plan is made, and made in time.
+//! Tests that the scheduler produces a plan in reasonable time for arbitrarily corrupted CIBs.
 
 use std::fs;
 use std::path::Path;
@@ -8,7 +8,7 @@ use model::WallTime;
 use pengine::{Dot, Options};
 use proptest::prelude::*;
 
-/// What somebody's script may have written where something else was meant.
+/// Unusual and invalid attribute values that a faulty script might write.
 const VALUES: &[&str] = &[
     "",
     "0",
@@ -36,18 +36,18 @@ const VALUES: &[&str] = &[
     "remote",
 ];
 
-/// One thing that goes wrong, at a place counted through the document.
+/// One corruption of a CIB. The numbers select elements, attributes and values.
 #[derive(Clone, Debug)]
 enum Damage {
-    /// An attribute says something else.
+    /// Replaces an attribute's value with one of `VALUES`.
     Value(usize, usize, usize),
-    /// An attribute says what another attribute of the document says.
+    /// Replaces an attribute's value with that of another attribute in the CIB.
     Borrowed(usize, usize, usize),
-    /// An attribute is missing.
+    /// Removes an attribute.
     Unset(usize, usize),
-    /// An element is missing, with all in it.
+    /// Removes an element and its descendants.
     Cut(usize),
-    /// An element stands in another one as well.
+    /// Copies an element into another element.
     Grafted(usize, usize),
 }
 
@@ -62,7 +62,7 @@ fn damage() -> impl Strategy<Value = Damage> {
     ]
 }
 
-/// Calls `change` on the element with this number, parents before children.
+/// Calls `change` on the element at index `number`, counted in pre-order.
 fn at(element: &mut Element, number: &mut usize, change: &mut dyn FnMut(&mut Element)) {
     if *number == 0 {
         change(element);
@@ -124,7 +124,7 @@ fn spoil(document: &mut Element, damage: &Damage) {
     }
 }
 
-/// The golden cases' documents.
+/// Returns the CIBs of the golden test cases.
 fn documents() -> Vec<Element> {
     let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/golden");
     let mut paths: Vec<_> = fs::read_dir(cases)
@@ -158,7 +158,7 @@ proptest! {
         let now = WallTime::from_secs(1_700_000_000);
         let plan = pengine::schedule(&document, now, &options);
         let status = pengine::status::read(&document, now, &options);
-        // the plan's checker reads whatever comes
+        // The plan checker must not panic on any input.
         drop(pengine::check::objections(&status, &plan.graph));
         drop(pengine::check::cycle(&plan.graph));
         prop_assert_eq!(plan.graph.name(), "transition_graph");

@@ -1,4 +1,6 @@
-//! An excerpt answers as the whole document does: on every golden case, each with some resources more that run well.
+//! Tests that an excerpt gives the same results as the full CIB.
+//!
+//! The inputs are the golden cases, each extended with some healthy resources.
 //! `SYSTOLE_DOCUMENTS=DIR` adds the XML files of a directory.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests")]
@@ -14,7 +16,7 @@ use pengine::{Options, excerpt};
 
 const NOW: WallTime = WallTime(1_767_225_600_000);
 
-/// So many resources that nobody asks about.
+/// The number of unrelated resources that are added to each CIB.
 const BYSTANDERS: usize = 3;
 
 fn documents() -> Vec<(PathBuf, Element)> {
@@ -34,7 +36,7 @@ fn documents() -> Vec<(PathBuf, Element)> {
         .collect()
 }
 
-/// Adds resources that run well, each on another node, and one that is stopped.
+/// Adds unrelated resources to a CIB: healthy ones on different nodes, and a stopped one.
 fn with_bystanders(mut document: Element) -> Element {
     for number in 0..BYSTANDERS {
         let text = format!(
@@ -145,7 +147,7 @@ fn a_resource_is_explained_from_an_excerpt_as_from_the_whole_document() {
     assert!(enough > asked / 10, "{enough} of {asked} were explained from an excerpt");
 }
 
-/// The columns of a plan's lines are as wide as the widest, which may be about another resource.
+/// Collapses whitespace, because the summary's column widths depend on unrelated resources.
 fn squeezed(line: &str) -> String {
     line.split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -196,11 +198,11 @@ fn nothing_is_left_out_that_a_resource_depends_on() {
     let left = |id: &str| left(id).map(|ids| ids.concat());
     assert_eq!(left("B").as_deref(), Some("B2"));
     assert_eq!(left("C").as_deref(), Some("C"));
-    // by a constraint, a tag, a set and a group
+    // These resources are linked through a constraint, a tag, a resource set and a group.
     for id in ["A", "D", "M", "G"] {
         assert_eq!(left(id).as_deref(), Some("ADG134"), "{id}");
     }
-    // instances of clones share the nodes among themselves, and of what there is not nothing is known
+    // There is no excerpt for resources tied to a clone, or for an unknown resource.
     for id in ["K", "L", "E", "X"] {
         assert_eq!(left(id), None, "{id}");
     }

@@ -1,4 +1,4 @@
-//! Explanations say what the scores listing says, and why.
+//! Tests that explanations match the scores listing and name the right causes.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -11,7 +11,7 @@ use pengine::explain::{
     About, Cause, DecidedBy, Explained, Still, Unavailable, explain, explain_into,
 };
 
-/// Two nodes; what the placeholders become is the point of each test.
+/// A two-node CIB with upper-case placeholders that each test fills in.
 const CLUSTER: &str = r#"<cib crm_feature_set="3.20.1" validate-with="none" have-quorum="1"><configuration>
     <crm_config><cluster_property_set id="p"><nvpair id="p-1" name="stonith-enabled" value="false"/>PROPERTIES</cluster_property_set></crm_config>
     <nodes><node id="1" uname="alpha">ALPHA</node><node id="2" uname="beta"/></nodes>
@@ -135,25 +135,25 @@ fn an_unavailable_node_says_so_beside_its_score() {
     assert_eq!(web.still, None);
 }
 
-/// Sums up as scores do.
+/// Adds up contributions with score arithmetic.
 fn sum(contributions: &[pengine::explain::Contribution]) -> Score {
     contributions.iter().fold(Score::ZERO, |sum, one| sum + one.score)
 }
 
-/// The ids of a document.
+/// Returns all ids in a CIB.
 fn ids(input: &Element) -> std::collections::BTreeSet<&str> {
     input.descendants().filter_map(Element::id).collect()
 }
 
-/// Every sum over the corpus is the score that `crm_simulate -s` prints, and every contribution
-/// names an id of the document or a cause that is documented.
+/// For every case in the corpus, each total equals the score that `crm_simulate -s` prints, and
+/// each contribution names a CIB id or a documented cause.
 #[test]
 fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
     let cases =
         std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/scheduler/cases");
     let Ok(files) = std::fs::read_dir(&cases) else {
         assert!(std::env::var_os("SYSTOLE_NO_SKIPS").is_none(), "{} is missing", cases.display());
-        // The test harness does not capture this, so the reader sees it.
+        // The test harness does not capture direct writes to stderr, so the message is visible.
         return writeln!(std::io::stderr(), "skipped: {} is missing", cases.display()).unwrap();
     };
     let (mut read, mut wrong) = (0, std::collections::BTreeSet::new());
@@ -177,7 +177,8 @@ fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
             wrong.insert(format!("{case}: {at:?}"));
         }
         let first = told.resources.first().map_or("", |one| one.resource.as_str());
-        // about some of the resources the same is told as about all
+        // Explaining a subset of the resources must give the same results as explaining all of
+        // them.
         for about in [About::Actions, About::Resource(first), About::ResourceAndStopped(first)] {
             let some = explain_into(&input, WallTime(0), &Options::default(), about, ());
             let of_all = told.resources.iter().filter(|one| match about {

@@ -1,5 +1,7 @@
-//! Golden cases: every directory of `tests/golden` is a small document and the plan that it must
-//! give. `tests/golden/README.md` tells how to add one; `BLESS=1` writes what is planned now.
+//! Golden tests. Each directory in `tests/golden` holds a small CIB and its expected plan.
+//!
+//! `tests/golden/README.md` explains how to add a case. `BLESS=1` overwrites the expected plans
+//! with the current output.
 
 #![allow(
     clippy::expect_used,
@@ -19,7 +21,7 @@ use libtest_mimic::{Arguments, Failed, Trial};
 use model::WallTime;
 use pengine::{Options, Plan};
 
-/// The moment at which every case without an `execution-date` is planned: 2026-01-01 00:00 UTC.
+/// The time used for cases without an `execution-date`: 2026-01-01 00:00 UTC.
 const NOW: i64 = 1_767_225_600;
 
 fn main() -> ExitCode {
@@ -35,7 +37,7 @@ fn main() -> ExitCode {
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
-/// The directories of all cases.
+/// Returns the directories of all cases.
 fn cases() -> Vec<PathBuf> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/golden");
     let entries = fs::read_dir(&directory)
@@ -49,7 +51,7 @@ fn cases() -> Vec<PathBuf> {
     found
 }
 
-/// Plans one case and compares.
+/// Schedules one case and compares the result with the expected plan.
 fn check(case: &Path, bless: bool) -> Result<(), Failed> {
     let read = |name: &str| {
         let path = case.join(name);
@@ -68,7 +70,7 @@ fn check(case: &Path, bless: bool) -> Result<(), Failed> {
     if !objections.is_empty() {
         return Err(format!("the plan checker objects:\n{}", objections.join("\n")).into());
     }
-    // scores that nobody wants to see are added up on shorter ways
+    // The scheduler takes shortcuts if scores are not listed, and they must not change the plan.
     let unlisted = Options { scores: false, ..options };
     let unlisted = pengine::schedule(&document, now, &unlisted);
     if unlisted.graph.to_xml() != plan.graph.to_xml() {
@@ -97,24 +99,24 @@ fn check(case: &Path, bless: bool) -> Result<(), Failed> {
     .into())
 }
 
-/// Removes the transient attributes of all nodes that no plan depends on.
+/// Removes the transient node attributes that cannot affect the plan.
 fn forget_attributes(document: &mut Element, names: &pengine::AttributeNames) {
     let matters = |pair: &Element| pair.get("name").is_none_or(|name| names.matter(name));
     let states = document.child_mut("status").into_iter().flat_map(Element::children_mut);
     let all = states.filter_map(|state| state.child_mut("transient_attributes"));
     let sets = all.flat_map(Element::children_mut);
-    // capacities stand beside them
+    // Leave the `utilization` sets unchanged.
     for set in sets.filter(|set| set.name() == "instance_attributes") {
         set.retain_children(matters);
     }
 }
 
-/// A plan as a text that people can check: what is planned, the scores it follows from, and the
-/// steps with what each waits for.
+/// Formats a plan for human review: the scheduled actions, the scores, and the steps with their
+/// dependencies.
 fn text_of(plan: &Plan) -> String {
     let mut out = String::from("Planned\n");
     for action in &plan.report.actions {
-        // columns are as wide as their widest line: they tell nothing about a decision
+        // Drop the column padding, which is unrelated to the decision.
         let words: Vec<&str> = action.line.split_whitespace().collect();
         let _ = writeln!(out, "  {}", words.join(" "));
     }
@@ -138,7 +140,7 @@ fn text_of(plan: &Plan) -> String {
     out
 }
 
-/// The scores listing, one line for all nodes of a resource at one moment.
+/// Condenses the scores listing to one line per resource and assignment step.
 fn scores(plan: &Plan) -> Vec<String> {
     let mut lines: Vec<(String, String)> = Vec::new();
     for line in &plan.scores {
@@ -150,7 +152,7 @@ fn scores(plan: &Plan) -> Vec<String> {
             continue;
         };
         let what = what.strip_suffix(" allocation").unwrap_or(what);
-        // the same scores are listed at several moments: the function tells them apart
+        // A resource's scores are listed at several steps, which the function name distinguishes.
         let key = format!("{function}: {what}");
         let place = place.replace(": ", " ");
         match lines.last_mut().filter(|(last, _)| *last == key) {
@@ -169,9 +171,10 @@ fn scores(plan: &Plan) -> Vec<String> {
         .collect()
 }
 
-/// The steps of a graph for dot, sorted by name, each with what it waits for.
+/// Lists the actions of a Graphviz graph, sorted by name, with their dependencies.
 ///
-/// Of a blocked one that is all it is ordered after; other steps' idle orderings are left out.
+/// A blocked action lists all its orderings. Other actions list only those that are in the
+/// transition graph.
 fn steps(dot: &str) -> Vec<String> {
     type Waits<'a> = Vec<(&'a str, bool)>;
     let mut steps: BTreeMap<&str, (&str, Waits<'_>)> = BTreeMap::new();
@@ -200,7 +203,7 @@ fn steps(dot: &str) -> Vec<String> {
         .collect()
 }
 
-/// What the look of a step in the graph means, where it is no ordinary one.
+/// Returns the suffix for a pseudo, blocked or optional action, based on its Graphviz colours.
 fn mark(line: &str) -> &'static str {
     if line.contains("fontcolor=\"orange\"") {
         " (pseudo)"
@@ -213,11 +216,12 @@ fn mark(line: &str) -> &'static str {
     }
 }
 
-/// The lines that only one of two texts has, in order, as a listing with all common lines.
+/// Returns a line diff of two texts, including all common lines.
 fn difference(expected: &str, planned: &str) -> String {
     let (left, right): (Vec<&str>, Vec<&str>) =
         (expected.lines().collect(), planned.lines().collect());
-    // lengths of the longest common subsequences of what remains on either side
+    // `common[i][j]` is the length of the longest common subsequence of `left[i..]` and
+    // `right[j..]`.
     let mut common = vec![vec![0_usize; right.len() + 1]; left.len() + 1];
     for i in (0..left.len()).rev() {
         for j in (0..right.len()).rev() {

@@ -1,9 +1,10 @@
-//! Parameters of a document whose secrets may be masked.
+//! Tests of parameter digest comparison in a CIB whose secrets may be masked.
 
 use model::WallTime;
 use pengine::Options;
 
-/// A resource that was started with `passwd=old`, which its agent declares as a secret.
+/// Builds a CIB with a resource that was started with the secret parameter `passwd=old` and is now
+/// configured with `password`.
 fn document(password: &str) -> cib::Element {
     let text = format!(
         r#"<cib have-quorum="1"><configuration>
@@ -50,6 +51,7 @@ fn a_failure_is_forgotten_with_a_masked_secret_too() {
     entry.set("id", "db_last_failure_0");
     entry.set("rc-code", "1");
     let plan = pengine::schedule(&document, WallTime(0), &Options::default());
-    // as Pacemaker does: the failure may have happened with another password
+    // As in Pacemaker, the fail count is cleared, because the failure may have happened with a
+    // different password.
     assert!(plan.graph.to_xml_compact().contains("db_clear_failcount_0"));
 }

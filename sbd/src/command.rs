@@ -1,4 +1,4 @@
-//! The command line `sbd`.
+//! The `sbd` command line.
 
 use std::path::{Path, PathBuf};
 use std::thread;
@@ -32,14 +32,14 @@ Without -d it uses the disks that SBD_DEVICE names in /etc/default/sbd.
   watch             obey what others tell this node, and feed the watchdog (the daemon)
 ";
 
-/// How often a ping looks for its answer.
+/// The interval at which `ping` polls for the response.
 const PING_PAUSE: Duration = Duration::from_millis(100);
 
 /// The exit status of a daemon that fails while other nodes rely on it. `sbd.service` restarts it, but not after
 /// status 1.
 const RESTART_STATUS: i32 = 75;
 
-/// Runs `sbd`; returns its exit status.
+/// Runs `sbd` and returns its exit status.
 pub fn run(arguments: &[String]) -> i32 {
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
     let options = Options::read(arguments);
@@ -83,12 +83,12 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
         return Err(text.to_owned());
     }
     let all = |work: &dyn Fn(&Path) -> Result<(), String>| {
-        // each disk is tried, whatever the others say
+        // Try every disk, even if an earlier one fails.
         let results: Vec<_> = settings.disks.iter().map(|path| work(path)).collect();
         results.into_iter().collect::<Result<(), String>>()
     };
     match words[..] {
-        // fence_sbd adds a word that means nothing, and sbd takes it
+        // Ignore extra words, because `fence_sbd` passes one and the original sbd accepts it.
         ["create", ..] => {
             let timeouts = Timeouts::of_options(options.timeouts);
             all(&|path| create(path, timeouts, say))?;
@@ -130,7 +130,7 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
     }
 }
 
-/// Has a watchdog reset this host, after a question where somebody can answer it.
+/// Lets the watchdog reset this host. Prompts for confirmation first if stdin is a terminal.
 fn test_watchdog(paths: &Paths, path: &Path) -> Result<(), String> {
     use std::io::IsTerminal as _;
     complain(&format!("{} will reset this host without stopping anything first.", path.display()));
@@ -145,10 +145,11 @@ fn test_watchdog(paths: &Paths, path: &Path) -> Result<(), String> {
     Err(crate::watchdog::test(paths, path))
 }
 
-/// Watches the mailboxes until told to end.
+/// Runs the daemon, which monitors the disk mailboxes until it is signalled to exit.
 fn watch(paths: &Paths, options: &Options) -> Result<(), String> {
     exec::daemon::begin(c"sbd");
-    // before the log has threads: one that does not block the signal would end the daemon, and its watchdog would stay on
+    // Block signals before logging spawns threads. A thread that does not block them would
+    // terminate the daemon with the watchdog still armed.
     let signals = crate::watch::block_signals()?;
     let host = exec::pacemaker::Settings::of_this_process(paths);
     let _log = exec::log::start(&exec::log::Setup::shared("sbd", &["sbd"], &host, paths));
@@ -166,10 +167,11 @@ fn open(path: &Path) -> Result<Disk, String> {
     })
 }
 
-/// Overwrites a disk with an empty one; `say` hears how far that is.
+/// Initializes a disk for sbd, overwriting its header and slots. Progress messages are passed to a
+/// callback.
 ///
 /// # Errors
-/// The disk fails, or the times do not fit together; then nothing is written.
+/// Fails on a disk error. Also fails, without writing anything, if the timeouts are inconsistent.
 pub fn create(path: &Path, timeouts: Timeouts, mut say: impl FnMut(&str)) -> Result<(), String> {
     if let Some(fault) = timeouts.fault() {
         return Err(fault);
@@ -177,7 +179,7 @@ pub fn create(path: &Path, timeouts: Timeouts, mut say: impl FnMut(&str)) -> Res
     let shown = path.display();
     let disk = Disk::open(path).map_err(|error| model::with_causes(&error))?;
     let mut uuid = exec::random_id().map_err(|error| error.to_string())?.to_be_bytes();
-    // what marks a random identity
+    // Set the version and variant bits of a random (version 4) UUID.
     uuid[6] = uuid[6] & 0x0f | 0x40;
     uuid[8] = uuid[8] & 0x3f | 0x80;
     let header = Header::new(disk.sector_size(), timeouts, uuid);
@@ -193,10 +195,10 @@ pub fn create(path: &Path, timeouts: Timeouts, mut say: impl FnMut(&str)) -> Res
     Ok(())
 }
 
-/// Returns what the header of a disk says, line by line.
+/// Returns the lines of a dump of a disk's header.
 ///
 /// # Errors
-/// The disk fails, or was not made for sbd.
+/// Fails if the disk cannot be read or is not initialized for sbd.
 pub fn dump(path: &Path) -> Result<Vec<String>, String> {
     let header = Disk::open(path).and_then(|disk| table::header(&disk));
     let header = header.map_err(|error| model::with_causes(&error))?;
@@ -220,10 +222,10 @@ pub fn dump(path: &Path) -> Result<Vec<String>, String> {
     Ok(lines)
 }
 
-/// Returns the nodes of a disk and their last messages, line by line.
+/// Returns one line per allocated slot, with the node and its last message.
 ///
 /// # Errors
-/// The disk fails, or was not made for sbd.
+/// Fails if the disk cannot be read or is not initialized for sbd.
 pub fn list(path: &Path) -> Result<Vec<String>, String> {
     let disk = Disk::open(path).map_err(|error| model::with_causes(&error))?;
     let slots = table::header(&disk).and_then(|header| table::slots(&disk, &header));
@@ -250,11 +252,10 @@ fn allocate(path: &Path, node: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Writes a message to all disks at once, and waits until it has had its effect. It has reached the
-/// node when most of them took it.
+/// Writes a message to all disks in parallel and waits until it has taken effect.
 ///
 /// # Errors
-/// Why it has not.
+/// Fails unless the message was delivered to a majority of the disks.
 pub fn send(disks: &[PathBuf], to: &str, message: Message, from: &str) -> Result<(), String> {
     let send_to = |path: &PathBuf| {
         let wait = |seconds: u32| pause(Duration::from_secs(seconds.into()));
@@ -276,7 +277,7 @@ pub fn send(disks: &[PathBuf], to: &str, message: Message, from: &str) -> Result
     Err(failures.join("\n"))
 }
 
-/// Waits for a node to clear a test out of its mailbox.
+/// Sends a test message to a node and waits for the node to clear it.
 fn ping(path: &Path, node: &str, from: &str) -> Result<(), String> {
     let ping = || -> Result<bool, DiskError> {
         let disk = Disk::open(path)?;
@@ -295,7 +296,7 @@ fn ping(path: &Path, node: &str, from: &str) -> Result<(), String> {
     };
     match ping() {
         Ok(true) => Ok(()),
-        // sbd ends with 0 whatever happened, and scripts may rely on it
+        // The original sbd exits with 0 even if the ping fails, and scripts may rely on that.
         Ok(false) => {
             complain(&format!(
                 "{node} does not read {}: is its sbd daemon running?",

@@ -1,4 +1,4 @@
-//! Reads and writes whole sectors of a shared disk, past the caches of this host.
+//! Reads and writes whole sectors of a shared disk, bypassing the page cache.
 
 use std::ffi::OsString;
 use std::fs::{File, OpenOptions};
@@ -15,13 +15,14 @@ use nix::libc::{O_DIRECT, O_SYNC};
 
 use crate::layout::Message;
 
-/// A disk that does not answer for so long counts as lost.
+/// The time after which an unresponsive disk is considered lost.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-/// For tests: a plain file is a disk whose sectors have this size.
+/// An environment variable for tests. If it is set, regular files are accepted as disks, and its
+/// value is their sector size.
 pub const FILES_VARIABLE: &str = "SYSTOLE_SBD_FILES";
 
-/// Why a disk cannot be used.
+/// An error from accessing an sbd disk.
 #[derive(Debug, thiserror::Error)]
 pub enum DiskError {
     #[error("failed to open {path}")]
@@ -71,7 +72,7 @@ pub enum DiskError {
     WasFenced { path: PathBuf, node: String },
 }
 
-/// Whether a disk has yet to answer a request that was given up.
+/// A flag that is set while a disk request is in progress, even if the request has timed out.
 pub(crate) type IsBusy = Arc<AtomicBool>;
 
 /// An open disk.
@@ -87,25 +88,25 @@ impl Disk {
     /// Opens a block device.
     ///
     /// # Errors
-    /// It is missing, is none, or does not answer.
+    /// Returns an error if the device is missing, is not a block device, or does not respond.
     pub fn open(path: &Path) -> Result<Self, DiskError> {
         Self::open_again(path, &IsBusy::default())
     }
 
-    /// Opens a block device that may have been open before, unless a request of that time still hangs: each
-    /// one that hangs costs a thread and a descriptor.
+    /// Opens a block device unless an earlier request to it still hangs. Each hanging request holds
+    /// a thread and a file descriptor.
     ///
     /// # Errors
-    /// It is missing, is none, or does not answer.
+    /// Returns an error if the device is missing, is not a block device, or does not respond.
     pub(crate) fn open_again(path: &Path, is_busy: &IsBusy) -> Result<Self, DiskError> {
         let files = std::env::var_os(FILES_VARIABLE);
         Self::open_as(path, files.and_then(|size| size_in(&size)), is_busy)
     }
 
-    /// Opens a disk; with a sector size the path may be a plain file.
+    /// Opens a disk. If `size_of_files` gives a sector size, `path` may be a regular file.
     ///
     /// # Errors
-    /// It is missing, is none, or does not answer.
+    /// Returns an error if the path is missing, is not a disk, or does not respond.
     pub fn open_with(path: &Path, size_of_files: Option<u32>) -> Result<Self, DiskError> {
         Self::open_as(path, size_of_files, &IsBusy::default())
     }
@@ -140,7 +141,6 @@ impl Disk {
         })
     }
 
-    /// Returns the path by which it was opened.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -150,7 +150,7 @@ impl Disk {
         self.sector_size
     }
 
-    /// Returns the number by which this process has it open.
+    /// Returns the raw file descriptor.
     pub fn descriptor(&self) -> i32 {
         self.file.as_raw_fd()
     }
@@ -158,7 +158,7 @@ impl Disk {
     /// Reads a sector.
     ///
     /// # Errors
-    /// The disk fails or does not answer.
+    /// Returns an error if the read fails or times out.
     pub fn read(&self, sector: u64) -> Result<Vec<u8>, DiskError> {
         let (file, size) = (Arc::clone(&self.file), self.sector_size);
         self.transfer("read", sector, move || {
@@ -168,10 +168,10 @@ impl Disk {
         })
     }
 
-    /// Writes a sector; what `bytes` leaves of it becomes zero.
+    /// Writes `bytes` to a sector, padded with zeros.
     ///
     /// # Errors
-    /// The disk fails or does not answer.
+    /// Returns an error if the write fails or times out.
     pub fn write(&self, sector: u64, bytes: &[u8]) -> Result<(), DiskError> {
         let (file, size) = (Arc::clone(&self.file), self.sector_size);
         let mut buffer = Aligned::new(size);
@@ -199,7 +199,7 @@ impl Disk {
     }
 }
 
-/// Tells whether a path is that of a disk, without opening it.
+/// Returns `true` if `path` is a disk. Does not open it.
 pub fn is_one(path: &Path) -> bool {
     let Ok(found) = path.metadata() else { return false };
     let is_test = found.is_file() && std::env::var_os(FILES_VARIABLE).is_some();
@@ -210,8 +210,8 @@ fn size_in(text: &OsString) -> Option<u32> {
     text.to_str()?.parse().ok().filter(|size| matches!(size, 512 | 4096))
 }
 
-/// Does what may hang in a thread of its own; none if it takes too long, or if what was given up
-/// before still hangs.
+/// Runs `work` on a separate thread. Returns `None` if it times out or if an earlier request still
+/// hangs.
 fn within_patience<T: Send + 'static>(
     is_busy: &IsBusy,
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
@@ -224,7 +224,7 @@ fn within_patience<T: Send + 'static>(
     let worker = thread::Builder::new().name("sbd-disk".to_owned()).spawn(move || {
         let result = work();
         done.store(false, Ordering::Release);
-        // who waits may have given up
+        // The caller may have timed out.
         let _told = send.send(result);
     });
     if let Err(error) = worker {
@@ -234,7 +234,7 @@ fn within_patience<T: Send + 'static>(
     receive.recv_timeout(PATIENCE).ok()
 }
 
-/// A buffer that begins where the disk wants it to.
+/// A buffer that is aligned to the sector size, as `O_DIRECT` requires.
 struct Aligned {
     room: Vec<u8>,
     size: usize,
@@ -242,7 +242,7 @@ struct Aligned {
 
 impl Aligned {
     fn new(size: u32) -> Self {
-        // no platform of ours has smaller addresses than this number
+        // `usize` has at least 32 bits on all supported platforms.
         let size = usize::try_from(size).unwrap_or(0);
         Self { room: vec![0; 2 * size], size }
     }
@@ -282,7 +282,7 @@ mod tests {
         let disk = open().expect("a disk");
         let (answer, answers) = std::sync::mpsc::channel::<()>();
         let request = disk.transfer("read", 0, move || {
-            // until the disk answers
+            // Simulates a disk that hangs.
             let _answered = answers.recv();
             Ok(())
         });

@@ -1,4 +1,4 @@
-//! Ends this host.
+//! Resets, powers off or crashes this host.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
@@ -13,22 +13,23 @@ use crate::command::pause;
 use crate::disk::FILES_VARIABLE;
 use crate::settings::Ending;
 
-/// A disk that hangs must not keep a host alive.
+/// The time limit for flushing file systems, so that a hanging disk cannot keep the host running.
 const FLUSH_MAX: Duration = Duration::from_secs(1);
 
-/// Others count on the end of this host, so one that takes longer to switch itself off is reset.
+/// The time allowed for powering off. After that the host is reset, because the other nodes assume
+/// that it is down.
 const POWER_OFF_SECONDS: u32 = 3;
 
-/// Where the kernel takes the commands of the SysRq key.
+/// The file that accepts SysRq commands.
 const TRIGGER: &str = "/proc/sysrq-trigger";
 
-/// Contains 1 if a crash kernel is loaded.
+/// The file that contains `1` if a crash kernel is loaded.
 const CRASH_KERNEL: &str = "/sys/kernel/kexec_crash_loaded";
 
-/// The first process namespace. The kernel never gives its number to another one.
+/// The initial PID namespace. The kernel never assigns its inode number to another namespace.
 const FIRST_NAMESPACE: &str = "pid:[4026531836]";
 
-/// A way to end a host.
+/// A method of taking the host down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Way {
     /// The kernel resets the machine at once.
@@ -37,13 +38,15 @@ enum Way {
     PowerOff,
     /// The kernel panics at once, and the crash kernel saves a dump.
     Crash,
-    /// The system call. Drivers hear of it first, and many stop their watchdogs then. Devices are shut
-    /// down next, while processes go on. In a process namespace of its own (a container, a host of the
-    /// lab) it ends at once all that is in there, and nothing else.
+    /// The `reboot` system call.
+    ///
+    /// The kernel notifies drivers first, and many of them stop their watchdogs. It then shuts down
+    /// devices while processes keep running. In a separate PID namespace, such as a container, the
+    /// call only kills the processes of that namespace.
     Call,
 }
 
-/// Returns how many seconds longer than a reset such an end may take.
+/// Returns the number of seconds by which `ending` may take longer than a reset.
 pub(crate) fn delay_seconds(ending: Ending) -> u32 {
     match ending {
         Ending::Reboot | Ending::Crashdump => 0,
@@ -56,7 +59,7 @@ pub(crate) fn has_crash_kernel() -> bool {
     fs::read_to_string(CRASH_KERNEL).is_ok_and(|text| text.trim() == "1")
 }
 
-/// Ends the host without stopping anything first. Returns only if the kernel does not do it.
+/// Takes the host down without stopping any service. Returns only if every method fails.
 pub(crate) fn end_host(ending: Ending, flush: bool) -> io::Error {
     let cannot_dump = ending == Ending::Crashdump && !has_crash_kernel();
     let ending = if cannot_dump { Ending::Reboot } else { ending };
@@ -64,7 +67,7 @@ pub(crate) fn end_host(ending: Ending, flush: bool) -> io::Error {
         let (send, receive) = mpsc::channel();
         let flushing = thread::Builder::new().name("sbd-flush".to_owned()).spawn(move || {
             nix::unistd::sync();
-            // who waits may have given up
+            // The caller may have timed out.
             let _told = send.send(());
         });
         if flushing.is_ok() {
@@ -81,13 +84,13 @@ pub(crate) fn end_host(ending: Ending, flush: bool) -> io::Error {
     refusal
 }
 
-/// Tells whether the machine is this host, and nobody else's: a command to the kernel ends the whole machine,
-/// wherever it comes from.
+/// Returns `true` outside containers and tests. Only then is SysRq safe to use, because it affects
+/// the whole machine.
 fn has_own_machine(namespace: &Path, is_test: bool) -> bool {
     namespace == Path::new(FIRST_NAMESPACE) && !is_test
 }
 
-/// Returns what is to be tried, in this order.
+/// Returns the methods to try, in order.
 fn ways(ending: Ending, has_own_machine: bool) -> &'static [Way] {
     match ending {
         _ if !has_own_machine => &[Way::Call],
@@ -103,7 +106,7 @@ fn go(way: Way, ending: Ending) -> io::Result<()> {
         Way::Crash => tell_kernel(b"c"),
         Way::PowerOff => {
             tell_kernel(b"o")?;
-            // it only begins with it
+            // The kernel powers off asynchronously.
             pause(Duration::from_secs(POWER_OFF_SECONDS.into()));
             Ok(())
         }
@@ -128,7 +131,7 @@ mod tests {
     use super::{Way, has_own_machine, ways};
     use crate::settings::Ending;
 
-    // Nothing here may end a host: tests look at the choice only.
+    // These tests must not take the host down, so they only check which methods are chosen.
 
     #[test]
     fn a_host_is_reset_before_the_kernel_can_stop_its_watchdog() {

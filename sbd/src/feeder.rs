@@ -20,21 +20,21 @@ use nix::unistd::Pid;
 use crate::command::pause;
 use crate::pid_file;
 
-/// The command of `sbd` that runs the feeder.
+/// The `sbd` subcommand that runs the feeder.
 pub(crate) const COMMAND: &str = "feed-watchdog";
 
-/// Shorter than the shortest timeout of a watchdog, which is one second.
+/// The interval between feeds. It is shorter than the minimum watchdog timeout of one second.
 const FEED_INTERVAL: Duration = Duration::from_millis(400);
 
-/// The feeder of one watchdog.
+/// A handle to the process that feeds a watchdog while sbd is stopped.
 #[derive(Clone, Debug)]
 pub(crate) struct Feeder {
-    /// Locked while the feeder runs. It stays until the next boot.
+    /// The PID file, which is locked while the feeder runs. The file exists until the next boot.
     pid_file: PathBuf,
 }
 
 impl Feeder {
-    /// `name` is the kernel's name of the watchdog.
+    /// Creates a handle for the watchdog that the kernel calls `name`.
     pub(crate) fn new(paths: &Paths, name: &str) -> Self {
         Self { pid_file: paths.run_dir().join(format!("sbd-feeder-{name}.pid")) }
     }
@@ -61,7 +61,7 @@ impl Feeder {
         writeln!(file, "{}", command.spawn()?.id())
     }
 
-    /// Ends the feeder. Returns `false` if none runs.
+    /// Kills the feeder. Returns `false` if no feeder is running.
     pub(crate) fn stop(&self) -> bool {
         let holder = pid_file::holder(&self.pid_file);
         holder.is_some_and(|process| kill(Pid::from_raw(process), Signal::SIGKILL).is_ok())
@@ -72,7 +72,7 @@ impl Feeder {
 pub(crate) fn run() -> io::Result<Infallible> {
     exec::daemon::begin(c"sbd-feeder");
     let mut device = File::from(io::stdin().as_fd().try_clone_to_owned()?);
-    // Both only make a late feed less likely.
+    // These calls only make a late feed less likely, so they may fail.
     on_time::lock_memory();
     on_time::make_real_time();
     loop {

@@ -1,34 +1,35 @@
-//! What the sectors of a shared disk mean.
+//! The on-disk format of sbd.
 //!
-//! Sector 0 is the header. Slot N has its node in sector 1 + 2N and its mailbox in sector 2 + 2N.
+//! Sector 0 is the header. Slot N stores its node name in sector 1 + 2N and its mailbox in sector 2 +
+//! 2N.
 
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-/// The number of slots of a disk: nodes it can be for.
+/// The number of slots on a disk. Each node uses one slot.
 pub const SLOTS: u8 = 255;
 
-/// A longer name is cut to so many bytes.
+/// The maximum length of a node name in bytes. Longer names are truncated.
 pub const NAME_MAX: usize = 63;
 
-/// A host that ends may take so many seconds to write its data.
+/// The time that a host may spend flushing its data before it fences itself.
 const FLUSH_SECONDS: u32 = 1;
 
 const MAGIC: [u8; 8] = *b"SBD_SBD_";
 const VERSION: u8 = 2;
 const MINOR_VERSION: u8 = 1;
 
-/// How long nodes wait for what, in seconds.
+/// The timeouts in a disk header, in seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timeouts {
-    /// A node that could not read its mailbox for so long ends.
+    /// The time after which a node that cannot read its mailbox fences itself.
     pub watchdog: u32,
-    /// After so long nobody else can have taken the same slot.
+    /// The time to wait after claiming a slot, to detect another node that claims the same slot.
     pub allocate: u32,
-    /// The pause between two looks into the mailbox.
+    /// The interval between two reads of the mailbox.
     pub interval: u32,
-    /// After so long a message has had its effect.
+    /// The time after which a message is assumed to have taken effect.
     pub msgwait: u32,
 }
 
@@ -39,7 +40,8 @@ impl Default for Timeouts {
 }
 
 impl Timeouts {
-    /// Returns the times of a new disk. Unless it is given, msgwait follows from the watchdog's time.
+    /// Returns the timeouts for a new disk. `msgwait` defaults to twice the watchdog timeout, and
+    /// to at least 10 seconds.
     pub fn of_options(options: TimeoutOptions) -> Self {
         let usual = Self::default();
         let watchdog = options.watchdog.unwrap_or(usual.watchdog);
@@ -52,7 +54,7 @@ impl Timeouts {
         }
     }
 
-    /// Tells what is wrong with these times.
+    /// Returns an error message if these timeouts are inconsistent.
     pub fn fault(self) -> Option<String> {
         let Self { watchdog, interval, msgwait, .. } = self;
         if msgwait / 2 < watchdog {
@@ -69,16 +71,19 @@ impl Timeouts {
         })
     }
 
-    /// Returns the times that a node keeps to. The other nodes wait for `msgwait` whatever
-    /// the header says of the watchdog, so a node whose disk has [faulty](Self::fault) times ends
-    /// earlier. None: it cannot end in time.
+    /// Returns the timeouts that a node actually uses, or `None` if it cannot fence itself within
+    /// `msgwait`.
+    ///
+    /// The other nodes wait only for `msgwait`. If the timeouts are [inconsistent](Self::fault),
+    /// the watchdog timeout is therefore shortened.
     pub fn safe(self) -> Option<Self> {
         let watchdog = self.watchdog.min(self.msgwait / 2);
         let is_over = watchdog + FLUSH_SECONDS;
         (watchdog > 0 && is_over < self.msgwait).then_some(Self { watchdog, ..self })
     }
 
-    /// Returns the pause between two looks into the mailbox: several fit into the watchdog's time.
+    /// Returns the interval between two reads of the mailbox, shortened if necessary so that
+    /// several reads fit into the watchdog timeout.
     pub fn pause(self) -> Duration {
         let wanted = Duration::from_secs(self.interval.max(1).into());
         if self.interval < self.watchdog.div_ceil(2) {
@@ -88,7 +93,7 @@ impl Timeouts {
     }
 }
 
-/// The times that a user chose for a new disk, in seconds.
+/// The timeouts that the user specified for a new disk, in seconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TimeoutOptions {
     pub watchdog: Option<u32>,
@@ -97,7 +102,7 @@ pub struct TimeoutOptions {
     pub msgwait: Option<u32>,
 }
 
-/// The first sector.
+/// The header in sector 0 of an sbd disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Header {
     pub minor_version: u8,
@@ -108,12 +113,12 @@ pub struct Header {
 }
 
 impl Header {
-    /// The header of a new disk.
+    /// Creates the header for a new disk.
     pub fn new(sector_size: u32, timeouts: Timeouts, uuid: [u8; 16]) -> Self {
         Self { minor_version: MINOR_VERSION, slots: SLOTS, sector_size, timeouts, uuid }
     }
 
-    /// Returns the beginning of the sector; the rest is zero.
+    /// Encodes the header, without the zero padding of the sector.
     pub fn encode(&self) -> Vec<u8> {
         let Timeouts { watchdog, allocate, interval, msgwait } = self.timeouts;
         let mut bytes = MAGIC.to_vec();
@@ -126,7 +131,7 @@ impl Header {
         bytes
     }
 
-    /// Reads a sector; none if it is no header of a disk that we know.
+    /// Decodes a sector. Returns `None` if it is not an sbd header of a supported version.
     pub fn decode(sector: &[u8]) -> Option<Self> {
         let is_ours = sector.starts_with(&MAGIC) && sector.get(8) == Some(&VERSION);
         if !is_ours {
@@ -150,7 +155,7 @@ impl Header {
         })
     }
 
-    /// Returns the identity of the disk as people read it.
+    /// Returns the disk's UUID in hyphenated form.
     pub fn uuid_text(&self) -> String {
         let hex: String = self.uuid.iter().map(|byte| format!("{byte:02x}")).collect();
         let parts = [0..8, 8..12, 12..16, 16..20, 20..32].map(|part| hex[part].to_owned());
@@ -158,7 +163,7 @@ impl Header {
     }
 }
 
-/// What a node can be told.
+/// A message that can be written to a node's mailbox.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Message {
     Clear,
@@ -179,7 +184,7 @@ impl Message {
         (Self::Crashdump, "crashdump"),
     ];
 
-    /// Tells whether the node ends because of it.
+    /// Returns `true` if this message fences the node that receives it.
     pub fn ends_node(self) -> bool {
         matches!(self, Self::Reset | Self::Off | Self::Crashdump)
     }
@@ -214,43 +219,45 @@ impl FromStr for Message {
     }
 }
 
-/// The sector in which a slot names its node.
+/// Returns the number of the sector that holds the node name of `slot`.
 pub fn node_sector(slot: u8) -> u64 {
     1 + 2 * u64::from(slot)
 }
 
-/// The sector with the mailbox of a slot.
+/// Returns the number of the sector that holds the mailbox of `slot`.
 pub fn mailbox_sector(slot: u8) -> u64 {
     2 + 2 * u64::from(slot)
 }
 
-/// Returns a name as the disk has it.
+/// Truncates a node name to the length that is stored on disk.
 pub fn cut(name: &str) -> &[u8] {
     let bytes = name.as_bytes();
     &bytes[..bytes.len().min(NAME_MAX)]
 }
 
-/// Returns the beginning of the sector that names a node.
+/// Encodes the node name sector of a slot, without the zero padding.
 pub fn encode_node(name: &str) -> Vec<u8> {
     [&[1], cut(name)].concat()
 }
 
-/// Reads whom a slot belongs to; none if it is free.
+/// Decodes the node name of a slot. Returns `None` if the slot is free.
 pub fn decode_node(sector: &[u8]) -> Option<String> {
     (sector.first() == Some(&1)).then(|| name_in(sector))
 }
 
-/// What is in a mailbox.
+/// The contents of a mailbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mail {
-    /// The message; a number that has no meaning stays one.
+    /// The message, or its raw code if the code is unknown.
     pub message: Result<Message, u8>,
     pub sender: String,
 }
 
 impl Mail {
-    /// Tells whether this is a test, or what a node leaves of one that it has read. At its start a
-    /// node leaves its own name.
+    /// Returns `true` if this is a test message or the acknowledgement of one.
+    ///
+    /// The acknowledgement is `Clear` without a sender. A node that clears its mailbox at startup
+    /// writes its own name as the sender.
     pub fn is_of_a_test(&self) -> bool {
         match self.message {
             Ok(Message::Test) => true,
@@ -260,12 +267,12 @@ impl Mail {
     }
 }
 
-/// Returns the beginning of the sector of a mailbox.
+/// Encodes a mailbox sector, without the zero padding.
 pub fn encode_mail(message: Message, sender: &str) -> Vec<u8> {
     [&[message.code()], cut(sender)].concat()
 }
 
-/// Reads the sector of a mailbox.
+/// Decodes a mailbox sector.
 pub fn decode_mail(sector: &[u8]) -> Mail {
     let code = sector.first().copied().unwrap_or(0);
     let known = Message::ALL.iter().find(|(message, _)| message.code() == code);
@@ -345,7 +352,7 @@ mod tests {
             timeouts.safe().map(|safe| (safe.watchdog, safe.pause().as_millis()))
         };
         assert_eq!(safe(5, 1, 10), Some((5, 1_000)));
-        // what `sbd -1 20 create` of Debian makes
+        // Debian's `sbd -1 20 create` writes these timeouts.
         assert_eq!(safe(20, 1, 10), Some((5, 1_000)));
         assert_eq!(safe(20, 15, 10), Some((5, 1_250)));
         assert_eq!(safe(5, 1, 5), Some((2, 500)));

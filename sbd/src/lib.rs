@@ -1,10 +1,11 @@
 //! Fencing by shared disks and the watchdog, compatible with sbd.
 //!
-//! Every node has a mailbox on a disk that all nodes share. A node that finds the word `reset` in its
-//! own ends at once, so who wrote it there and waited long enough knows that the node is off.
+//! Every node has a mailbox on a shared disk. A node that finds `reset` in its mailbox resets
+//! itself immediately. After waiting long enough, the sender can therefore assume that the node is
+//! down.
 //!
-//! `core` decides whether a node may go on, `watch` is the daemon around it, `command` the command
-//! line. The node daemon reports to the daemon through `report`.
+//! `core` decides whether a node may keep running, `watch` is the daemon around it, and `command`
+//! is the command line. The node daemon reports to the sbd daemon through `report`.
 
 pub mod command;
 pub mod core;

@@ -1,27 +1,27 @@
-//! The words after `sbd`.
+//! Parses the command line of `sbd`.
 
 use std::path::PathBuf;
 
 use crate::layout::TimeoutOptions;
 
-/// More disks are not watched.
+/// The maximum number of disks.
 pub(crate) const DISKS_MAX: usize = 3;
 
-/// Options that only change what sbd logs, or ask for what it always does.
+/// Flags that only affect logging or that request the default behavior.
 const HARMLESS_FLAGS: &str = "vD";
 
-/// Options of the original that this sbd accepts and does not obey.
+/// Flags of the original sbd that are accepted but ignored.
 const IGNORED_FLAGS: &str = "RTZzc";
 const IGNORED_VALUES: &str = "5CItFm";
 
-/// What was asked for.
+/// The parsed command line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Options {
     pub disks: Vec<PathBuf>,
-    /// What this node is called on the disks.
+    /// The name of this node on the disks.
     pub node: Option<String>,
     pub timeouts: TimeoutOptions,
-    /// Settings of the daemon that go before those of the file, by the names they have there.
+    /// Daemon settings that override the settings file, keyed by variable name.
     pub settings: Vec<(&'static str, String)>,
     pub pid_file: Option<PathBuf>,
     /// Seconds that the daemon waits for its disks at start.
@@ -29,15 +29,15 @@ pub struct Options {
     /// The letters of the options that have no effect.
     pub ignored: Vec<char>,
     pub help: bool,
-    /// The command and what follows it.
+    /// The subcommand and its arguments.
     pub words: Vec<String>,
 }
 
 impl Options {
-    /// Reads the words; `-dDISK` is the same as `-d DISK`.
+    /// Parses the arguments. `-dDISK` is the same as `-d DISK`.
     ///
     /// # Errors
-    /// Which option is wrong.
+    /// Returns a message that names the invalid option.
     pub fn read(arguments: &[String]) -> Result<Self, String> {
         let mut options = Self::default();
         let mut rest = arguments.iter();
@@ -64,7 +64,7 @@ impl Options {
         Ok(options)
     }
 
-    /// Takes an option without a value. Returns `false` if the letter is no such option.
+    /// Applies an option that takes no value. Returns `false` if `letter` is not such an option.
     fn set_flag(&mut self, letter: char) -> bool {
         match letter {
             'h' => self.help = true,

@@ -1,4 +1,4 @@
-//! Files with a process id, which the process keeps locked while it runs.
+//! PID files that a process keeps locked while it runs.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use rustix::fs::{FlockOperation, flock};
 
-/// [`holder`] locks the file for a moment, so [`lock`] retries.
+/// The number of attempts in [`lock`]. Retries are needed because [`holder`] locks the file
+/// briefly.
 const LOCK_ATTEMPTS: u32 = 50;
 const LOCK_PAUSE: Duration = Duration::from_millis(20);
 
@@ -15,7 +16,7 @@ pub(crate) fn lock(file: &File) -> bool {
     lock_with(file, || crate::command::pause(LOCK_PAUSE))
 }
 
-/// `wait` is called between attempts.
+/// Tries repeatedly to lock the file, and calls `wait` between attempts.
 fn lock_with(file: &File, mut wait: impl FnMut()) -> bool {
     (0..LOCK_ATTEMPTS).any(|attempt| {
         if attempt > 0 {
@@ -25,7 +26,7 @@ fn lock_with(file: &File, mut wait: impl FnMut()) -> bool {
     })
 }
 
-/// Returns the id of the process that holds the file, if one does.
+/// Returns the PID of the process that holds the lock on the file, if any.
 pub(crate) fn holder(path: &Path) -> Option<i32> {
     let file = File::open(path).ok()?;
     if flock(&file, FlockOperation::NonBlockingLockShared).is_ok() {

@@ -1,4 +1,5 @@
-//! What the node daemon tells the daemon that watches disks: short texts on a socket of this host.
+//! Communication between the node daemon and the sbd daemon, through a local socket and files in
+//! the runtime directory.
 
 use std::os::unix::net::UnixDatagram;
 use std::path::PathBuf;
@@ -11,20 +12,21 @@ use nix::time::{ClockId, clock_gettime};
 use crate::core::ClusterState;
 use crate::layout::Message;
 
-/// What the daemon notes for others on this host is gone with the boot.
+/// The write options for sbd's state files, which are world-readable and do not survive a reboot.
 const NOTE: Keeping = Keeping { mode: 0o644, ..Keeping::RUNTIME };
 
-/// Returns the socket of the daemon that watches disks.
+/// Returns the path of the sbd daemon's socket.
 pub fn socket(paths: &Paths) -> PathBuf {
     paths.run_dir().join("sbd.sock")
 }
 
-/// The file that is there while the other nodes rely on the end of this host.
+/// Returns the path of the file that exists while the other nodes rely on this host to fence
+/// itself.
 fn guard_file(paths: &Paths) -> PathBuf {
     paths.run_dir().join("sbd-guard")
 }
 
-/// Notes on what the other nodes rely from now on; none: they no longer rely on the end of this host.
+/// Records how this host fences itself. `None` records that the other nodes no longer rely on that.
 pub(crate) fn rely(paths: &Paths, guard: Option<Guard>) -> io::Result<()> {
     let file = guard_file(paths);
     let text = match guard {
@@ -36,17 +38,19 @@ pub(crate) fn rely(paths: &Paths, guard: Option<Guard>) -> io::Result<()> {
     files::replace(&file, text.as_bytes(), NOTE)
 }
 
-/// Tells whether the other nodes relied on a former incarnation of the daemon in this boot.
+/// Returns `true` if an sbd daemon has recorded in this boot that the other nodes rely on it.
 pub(crate) fn is_relied_on(paths: &Paths) -> bool {
     guard_file(paths).exists()
 }
 
-/// The file that passes [`crate::core::Guard::last_proof`] on to the next incarnation of the daemon.
+/// Returns the path of the file that preserves [`crate::core::Guard::last_proof`] across restarts
+/// of the daemon.
 fn proof_file(paths: &Paths) -> PathBuf {
     paths.run_dir().join("sbd-proof")
 }
 
-/// Stores the last proof. If that fails, no older one stays behind.
+/// Stores the time of the last proof that this node may run. If the write fails, removes the old
+/// value.
 pub(crate) fn store_proof(paths: &Paths, proof: Option<Monotonic>) {
     let file = proof_file(paths);
     if proof.is_none_or(|at| files::replace(&file, at.0.to_string().as_bytes(), NOTE).is_err()) {
@@ -54,23 +58,23 @@ pub(crate) fn store_proof(paths: &Paths, proof: Option<Monotonic>) {
     }
 }
 
-/// Returns the last proof of the former incarnation of the daemon.
+/// Returns the time that `store_proof` saved before the daemon restarted.
 pub(crate) fn stored_proof(paths: &Paths) -> Option<Monotonic> {
     fs::read_to_string(proof_file(paths)).ok()?.parse().ok().map(Monotonic)
 }
 
-/// What the other nodes can rely on.
+/// The kind of self-fencing that the other nodes can rely on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Guard {
-    /// The watchdog resets this host after so many seconds without its cluster. A host that switches itself
-    /// off may take so much longer.
+    /// The watchdog resets this host `seconds` after it loses the cluster. If the host powers off
+    /// instead, that may take `delay_seconds` longer.
     Watchdog { seconds: u32, delay_seconds: u32 },
-    /// This host ends when a disk says so. Without its cluster it may live on: its watchdog is fed as long as
-    /// a disk can be read.
+    /// The host fences itself when it reads a fencing message from a disk. It may keep running
+    /// without the cluster, because the watchdog is fed as long as a disk is readable.
     Disks,
 }
 
-/// Returns how this host is guarded, if it is.
+/// Returns how this host fences itself, or `None` if sbd does not protect it.
 pub fn guard(paths: &Paths) -> Option<Guard> {
     let text = fs::read_to_string(guard_file(paths)).ok()?;
     let (seconds, delay) = text.split_once(' ').unwrap_or((&text, "0"));
@@ -81,23 +85,24 @@ pub fn guard(paths: &Paths) -> Option<Guard> {
     }))
 }
 
-/// The file with the nodes that run, and obey no disk.
+/// Returns the path of the file that lists the running nodes that watch no sbd disk.
 fn unguarded_file(paths: &Paths) -> PathBuf {
     paths.run_dir().join("sbd-unguarded")
 }
 
-/// Notes which nodes of the cluster have no daemon that would obey a message.
+/// Records the cluster nodes that run no sbd daemon and would ignore a message.
 ///
 /// # Errors
-/// The file cannot be written.
+/// Returns an error if the file cannot be written.
 pub fn note_unguarded(paths: &Paths, nodes: &[String]) -> io::Result<()> {
     files::replace(&unguarded_file(paths), nodes.join("\n").as_bytes(), NOTE)
 }
 
-/// Refuses a message that would have no effect, and after which a node that runs on would count as off.
+/// Checks that `node` would obey a fencing message. Otherwise the node would be considered fenced
+/// while it keeps running.
 ///
 /// # Errors
-/// The node is known to have no daemon.
+/// Returns an error if the node is known to run no sbd daemon.
 pub fn check_guarded(paths: &Paths, node: &str, message: Message) -> Result<(), String> {
     let unguarded = fs::read_to_string(unguarded_file(paths)).unwrap_or_default();
     if message.ends_node() && unguarded.lines().any(|name| name.eq_ignore_ascii_case(node)) {
@@ -108,28 +113,28 @@ pub fn check_guarded(paths: &Paths, node: &str, message: Message) -> Result<(), 
     Ok(())
 }
 
-/// Returns the time since the host was booted, which is the same for all its processes. It goes on
-/// while the host is suspended.
+/// Returns the time since boot, including time spent suspended. All processes on the host share
+/// this clock.
 pub fn now() -> Monotonic {
     let Ok(time) = clock_gettime(ClockId::CLOCK_BOOTTIME) else { return Monotonic(0) };
     let (seconds, nanos) = (time.tv_sec(), time.tv_nsec());
     Monotonic(u64::try_from(seconds * 1_000 + nanos / 1_000_000).unwrap_or(0))
 }
 
-/// Tells the daemon that watches disks how this node is.
+/// Sends this node's cluster state to the sbd daemon.
 ///
 /// # Errors
-/// It does not run, or does not read.
+/// Returns an error if the daemon is not running or its socket buffer is full.
 pub fn tell(paths: &Paths, state: &ClusterState) -> io::Result<()> {
     let socket = UnixDatagram::unbound()?;
     socket.set_nonblocking(true)?;
     socket.send_to(encode(now(), state).as_bytes(), self::socket(paths)).map(drop)
 }
 
-/// Tells the daemon that watches disks that nothing of the cluster runs here any more. True when it has
-/// noted that, or there is none.
+/// Notifies the sbd daemon that this node has left the cluster. Returns `true` if the daemon has
+/// recorded that, or if there is no daemon.
 pub fn tell_left(paths: &Paths) -> bool {
-    // one that is busy reads later what it was told before
+    // If the socket buffer is full, the daemon has yet to read older reports.
     let is_full = tell(paths, &ClusterState::Left)
         .is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock);
     !is_full && !is_relied_on(paths)

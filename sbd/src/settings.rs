@@ -7,22 +7,22 @@ use model::{Interval, Paths};
 
 use crate::options::{DISKS_MAX, Options};
 
-/// Where the watchdog is.
+/// The default watchdog device.
 const WATCHDOG: &str = "/dev/watchdog";
 
-/// The value of `SBD_WATCHDOG_DEV` for no watchdog.
+/// The value of `SBD_WATCHDOG_DEV` that disables the watchdog.
 const NO_WATCHDOG: &str = "/dev/null";
 
-/// In seconds, where neither a disk nor the settings say it.
+/// The default watchdog timeout in seconds.
 const WATCHDOG_TIMEOUT: u32 = 5;
 
 /// Seconds that the daemon waits for its disks at start, unless `-s` is given.
 const START_TIMEOUT: u32 = 120;
 
-/// Settings that need no code: the node daemon always starts after sbd.
+/// Settings that are always in effect. The node daemon always starts after sbd.
 const ALWAYS_OBEYED: [&str; 1] = ["SBD_SYNC_RESOURCE_STARTUP"];
 
-/// How a host ends.
+/// The way in which a host fences itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
     Reboot,
@@ -31,19 +31,19 @@ pub enum Ending {
     Crashdump,
 }
 
-/// What a node does that has lost its disks or its cluster.
+/// The action that a node takes when it has lost its disks or its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimeoutAction {
     pub ending: Ending,
-    /// Writes what is in memory to the disks first.
+    /// `true` if file systems are flushed first.
     pub flush: bool,
 }
 
-/// How long a start is delayed.
+/// The delay before sbd starts (`SBD_DELAY_START`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delay {
     None,
-    /// Until whoever fenced this node may count on it.
+    /// Waits until a fencing of this node that is still in progress has been confirmed.
     Safe,
     Seconds(u32),
 }
@@ -59,17 +59,18 @@ pub struct Mailboxes {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
     pub disks: Vec<PathBuf>,
-    /// What this node is called on the disks.
+    /// The name of this node on the disks.
     pub node: String,
-    /// None: this host has no watchdog.
+    /// The watchdog device, or `None` if no watchdog is used.
     pub watchdog: Option<PathBuf>,
-    /// In seconds; that of the disks goes before it.
+    /// The watchdog timeout in seconds. The timeout in the disk headers overrides it.
     pub watchdog_timeout: u32,
     pub timeout_action: TimeoutAction,
-    /// A node that was fenced starts again only after its mailbox was cleared.
+    /// `true` if a fenced node may only start after its mailbox has been cleared.
     pub starts_clean: bool,
     pub delay: Delay,
-    /// A node that has lost its disks keeps running while it has quorum (`SBD_PACEMAKER`).
+    /// `true` if a node that has lost its disks keeps running while it has quorum
+    /// (`SBD_PACEMAKER`).
     pub survives_with_quorum: bool,
     /// Seconds that the daemon waits for its disks at start.
     pub start_timeout: u32,
@@ -78,7 +79,7 @@ pub struct Settings {
     pub ignored: Vec<String>,
 }
 
-/// Returns the text of this host's file. It is empty if there is no file.
+/// Returns the contents of the sbd settings file, or an empty string if there is none.
 pub(crate) fn host_text(paths: &Paths) -> String {
     let files = paths.settings("sbd");
     files.iter().find_map(|path| std::fs::read_to_string(path).ok()).unwrap_or_default()
@@ -89,7 +90,8 @@ pub(crate) fn host_name() -> String {
     nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// The variables of the file. Each is removed when it is read, so that the unknown ones remain.
+/// The variables of the settings file. Reading a variable removes it, so that only unknown ones
+/// remain.
 struct Variables<'a>(BTreeMap<&'a str, &'a str>);
 
 impl<'a> Variables<'a> {
@@ -113,7 +115,8 @@ impl<'a> Variables<'a> {
             .map_err(|error| format!("SBD_OPTS is wrong: {error}"))
     }
 
-    /// `options` is the command line, and `stored` is `SBD_OPTS`.
+    /// Determines the disks and the node name from the command line (`options`), `SBD_OPTS`
+    /// (`stored`) and `SBD_DEVICE`.
     fn take_mailboxes(
         &mut self,
         host: &str,
@@ -154,11 +157,11 @@ impl<'a> Variables<'a> {
 }
 
 impl Mailboxes {
-    /// Reads them from this host's file and the command line. A mistake in a setting of the daemon is no error
-    /// here: it must not prevent a fencing.
+    /// Reads the disks and the node name from the settings file and the command line. Invalid
+    /// daemon settings are ignored, because they must not prevent a fencing.
     ///
     /// # Errors
-    /// There are too many disks.
+    /// Returns an error if there are too many disks.
     pub fn of_host(paths: &Paths, options: &Options) -> Result<Self, String> {
         Self::read(&host_text(paths), &host_name(), options)
     }
@@ -171,18 +174,19 @@ impl Mailboxes {
 }
 
 impl Settings {
-    /// Reads this host's file and the command line.
+    /// Reads the settings file and applies the command line.
     ///
     /// # Errors
-    /// Which setting is wrong.
+    /// Returns a message that names the invalid setting.
     pub fn of_host(paths: &Paths, options: &Options) -> Result<Self, String> {
         Self::read(&host_text(paths), &host_name(), options)
     }
 
-    /// Reads the text of the file. The command line overrides `SBD_OPTS`, which overrides the other variables.
+    /// Parses the text of a settings file. The command line overrides `SBD_OPTS`, which overrides
+    /// the other variables.
     ///
     /// # Errors
-    /// Which setting is wrong.
+    /// Returns a message that names the invalid setting.
     pub fn read(text: &str, host: &str, options: &Options) -> Result<Self, String> {
         let mut file = Variables::of(text);
         let stored = file.take_options()?;
@@ -198,7 +202,7 @@ impl Settings {
         let letters = stored.ignored.iter().chain(&options.ignored);
         let mut ignored: Vec<String> = letters.map(|letter| format!("-{letter}")).collect();
         if !uses_quorum && disks.is_empty() {
-            // without disks, only quorum can tell whether this node may run
+            // Without disks, only quorum can show whether this node may run.
             ignored.push("SBD_PACEMAKER=no".to_owned());
         }
         let starts_clean = match variables.take("SBD_STARTMODE") {

@@ -1,4 +1,4 @@
-//! What is done with the slots of a disk.
+//! Operations on the slot table of an sbd disk.
 
 use crate::disk::{Disk, DiskError};
 use crate::layout::{
@@ -14,18 +14,15 @@ pub struct Slot {
     pub mail: Mail,
 }
 
-/// How a node got its slot.
+/// Indicates whether a node's slot already existed or was newly allocated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Allocated {
-    /// It has had it before.
+    /// The node already had the slot.
     Before,
     Now,
 }
 
 /// Overwrites a disk with a header and empty slots.
-///
-/// # Errors
-/// The disk fails.
 pub fn create(disk: &Disk, header: &Header) -> Result<(), DiskError> {
     disk.write(0, &header.encode())?;
     for slot in 0..SLOTS {
@@ -38,7 +35,7 @@ pub fn create(disk: &Disk, header: &Header) -> Result<(), DiskError> {
 /// Reads the header.
 ///
 /// # Errors
-/// The disk fails, or was not made for sbd.
+/// Returns an error if the read fails or the disk has no valid sbd header.
 pub fn header(disk: &Disk) -> Result<Header, DiskError> {
     let path = || disk.path().to_owned();
     let header =
@@ -50,10 +47,7 @@ pub fn header(disk: &Disk) -> Result<Header, DiskError> {
     Ok(header)
 }
 
-/// Reads the slots that belong to nodes.
-///
-/// # Errors
-/// The disk fails.
+/// Reads all allocated slots.
 pub fn slots(disk: &Disk, header: &Header) -> Result<Vec<Slot>, DiskError> {
     let mut slots = Vec::new();
     for number in 0..header.slots {
@@ -65,12 +59,12 @@ pub fn slots(disk: &Disk, header: &Header) -> Result<Vec<Slot>, DiskError> {
     Ok(slots)
 }
 
-/// Tells whether a name on a disk is that of a node: case does not matter, and long names are cut.
+/// Returns `true` if the name stored on disk matches `node`, ignoring case and truncation.
 pub fn is_name_of(on_disk: &str, node: &str) -> bool {
     on_disk.as_bytes().eq_ignore_ascii_case(cut(node))
 }
 
-/// Finds the slot of a node, and the first one that is free.
+/// Returns the slot of `node` and the first free slot found during the search.
 fn find(disk: &Disk, header: &Header, node: &str) -> Result<(Option<u8>, Option<u8>), DiskError> {
     let mut free = None;
     for number in 0..header.slots {
@@ -83,11 +77,13 @@ fn find(disk: &Disk, header: &Header, node: &str) -> Result<(Option<u8>, Option<
     Ok((None, free))
 }
 
-/// Gives a node a slot. `tries` hears which one is tried, and then waits for so many seconds: another
-/// node may have taken it at the same time.
+/// Returns the slot of `node`, and allocates one if necessary.
+///
+/// After claiming a slot, calls `tries` with the slot number and a number of seconds. `tries` must
+/// wait that long, because another node may claim the same slot concurrently.
 ///
 /// # Errors
-/// The disk fails or has no slot left.
+/// Returns an error if disk I/O fails or no slot is free.
 pub fn allocate(
     disk: &Disk,
     header: &Header,
@@ -108,11 +104,11 @@ pub fn allocate(
     }
 }
 
-/// Writes a message to the mailbox of a node, makes sure that it is there, and returns its slot.
+/// Writes a message to a node's mailbox, verifies it, and returns the slot number.
 ///
 /// # Errors
-/// The node has no slot, has yet to obey a message that ends it, or the disk fails: then the message
-/// counts as not sent.
+/// Returns an error if the node has no slot, if `Test` or `Exit` would overwrite a pending fencing
+/// message, or if disk I/O fails. The message then counts as not sent.
 pub fn send(
     disk: &Disk,
     header: &Header,
@@ -134,13 +130,14 @@ pub fn send(
     Ok(slot)
 }
 
-/// Sends a message and waits until it has had its effect. `wait` waits for so many seconds.
+/// Sends a message and waits until it has taken effect. `wait` must sleep for the given number of
+/// seconds.
 ///
-/// No disk can compare and write at once, so a test that another node sends at the same moment, or
-/// the answer to one, may replace a message that ends the node. It is written again then.
+/// Disks have no atomic compare-and-write, so a concurrent test message or its acknowledgement may
+/// overwrite a fencing message. In that case the fencing message is written again.
 ///
 /// # Errors
-/// Those of [`send`].
+/// See [`send`].
 pub fn deliver(
     disk: &Disk,
     to: &str,
@@ -168,7 +165,7 @@ pub fn deliver(
                 left = msgwait;
             }
             Ok(_) => {}
-            // the message was there, and the node reads the disk by a way of its own
+            // The message was already verified, and the target reads the disk over its own path.
             Err(_) => {
                 wait(left);
                 break;
@@ -178,10 +175,7 @@ pub fn deliver(
     Ok(())
 }
 
-/// Empties a mailbox of what was read there, and leaves what came since.
-///
-/// # Errors
-/// The disk fails.
+/// Clears the mailbox if it still contains `read`. A newer message is left in place.
 pub fn answer(disk: &Disk, slot: u8, read: &Mail) -> Result<(), DiskError> {
     if mail(disk, slot)? == *read {
         disk.write(mailbox_sector(slot), &encode_mail(Message::Clear, ""))?;
@@ -189,14 +183,15 @@ pub fn answer(disk: &Disk, slot: u8, read: &Mail) -> Result<(), DiskError> {
     Ok(())
 }
 
-/// Writes to a mailbox and reads it back.
+/// Writes a message to a mailbox and reads it back.
 ///
 /// # Errors
-/// The disk fails, or has something else afterwards.
+/// Returns an error if disk I/O fails or the message was not stored.
 pub fn write_mail(disk: &Disk, slot: u8, message: Message, from: &str) -> Result<(), DiskError> {
     disk.write(mailbox_sector(slot), &encode_mail(message, from))?;
     let found = mail(disk, slot)?.message;
-    // a node that is up answers a test at once, and two nodes may fence a third one together
+    // A running node clears a test message immediately, and two nodes may fence the same node
+    // concurrently.
     let is_as_good = |found: Message| {
         found == message || message == Message::Test || (found.ends_node() && message.ends_node())
     };
@@ -208,17 +203,11 @@ pub fn write_mail(disk: &Disk, slot: u8, message: Message, from: &str) -> Result
 }
 
 /// Reads the mailbox of a slot.
-///
-/// # Errors
-/// The disk fails.
 pub fn mail(disk: &Disk, slot: u8) -> Result<Mail, DiskError> {
     Ok(decode_mail(&disk.read(mailbox_sector(slot))?))
 }
 
-/// Reads whom a slot belongs to.
-///
-/// # Errors
-/// The disk fails.
+/// Returns the name of the node that owns `slot`, or `None` if the slot is free.
 pub fn owner(disk: &Disk, slot: u8) -> Result<Option<String>, DiskError> {
     Ok(decode_node(&disk.read(node_sector(slot))?))
 }
@@ -232,7 +221,8 @@ mod tests {
     use crate::layout::{Header, Message, Timeouts, encode_node, node_sector};
 
     fn disk(size: u32) -> (tempfile::TempDir, Disk) {
-        // a disk counts as lost after three seconds, which a write takes on a busy machine
+        // Use memory, because a write to a real disk can exceed the three-second timeout on a busy
+        // machine.
         let directory = tempfile::tempdir_in("/dev/shm").expect("a directory in memory");
         let path = directory.path().join("disk");
         let length = usize::try_from(size).expect("small") * 511;
@@ -331,9 +321,9 @@ mod tests {
             waited += seconds;
             match waited {
                 2 => write_mail(&disk, 1, Message::Test, "node3").expect("a test"),
-                // what `answer` leaves
+                // This is the value that `acknowledge` writes.
                 5 => write_mail(&disk, 1, Message::Clear, "").expect("its answer"),
-                // the node has ended and is back
+                // The node has rebooted.
                 7 => write_mail(&disk, 1, Message::Clear, "node2").expect("a start"),
                 _ => {}
             }

@@ -13,7 +13,7 @@ const LINK_DIRECTORIES: [&str; 2] = ["/etc/systemd/system", "/run/systemd/system
 
 const UNIT: &str = "sbd.service";
 
-/// The node may not join.
+/// The error returned when sbd is enabled but has not started.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "this node does not join the cluster: sbd is enabled but has not started ({reason}). Correct \
@@ -23,10 +23,10 @@ pub struct NotStarted {
     reason: String,
 }
 
-/// Checks that sbd guards this host if its unit is enabled.
+/// Checks that sbd is running if its systemd unit is enabled.
 ///
 /// # Errors
-/// The unit is enabled and not active.
+/// Returns an error if the unit is enabled but not active.
 pub fn check_started(paths: &Paths) -> Result<(), NotStarted> {
     check_with(paths, || {
         let mut command = Command::new("systemctl");
@@ -35,7 +35,7 @@ pub fn check_started(paths: &Paths) -> Result<(), NotStarted> {
     })
 }
 
-/// `show` returns the properties of the unit, as `systemctl show` prints them.
+/// Implements `check_started`. `show` returns the output of `systemctl show` for the unit.
 fn check_with(
     paths: &Paths,
     show: impl FnOnce() -> std::io::Result<String>,

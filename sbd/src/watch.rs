@@ -1,7 +1,7 @@
 //! The daemon that watches this node's mailboxes and feeds the watchdog.
 //!
-//! Each disk has a thread that reads it, so that one that hangs delays no other. The main thread asks
-//! [`Guard`] what follows, and has the watchdog.
+//! Each disk is read by its own thread, so that a hanging disk does not delay the others. The main
+//! thread passes events to [`Guard`], performs the resulting effects, and owns the watchdog.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::Write as _;
@@ -28,32 +28,35 @@ use crate::settings::{self, Delay, Ending, Settings};
 use crate::watchdog::Watchdog;
 use crate::{pid_file, table};
 
-/// Time is told to the core this often.
+/// The interval between `Tick` events.
 const TICK: Duration = Duration::from_millis(100);
 
-/// A disk that cannot be used is tried again after this.
+/// The delay before a failed operation, such as a disk read, is retried.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// The longest report of the node daemon.
+/// The maximum size in bytes of a report from the node daemon.
 const REPORT_MAX: usize = 2_000;
 
-/// The shortest wait for the disks at start: the first start allocates a slot, which takes seconds.
+/// The minimum number of seconds to wait for the disks at startup. The first start allocates a
+/// slot, which takes several seconds.
 const START_TIMEOUT_MIN: u32 = 10;
 
-/// A copy of the settings with which the daemon was started, in the run directory.
+/// The name of the file in the run directory that holds a copy of the settings with which the
+/// daemon started.
 const SETTINGS_COPY: &str = "sbd-settings";
 
-/// Where the process id is, for those who look for sbd.
+/// The default PID file, which other programs use to find sbd.
 const PID_FILE: &str = "/run/sbd.pid";
 
-/// Has the signals that end this daemon wait for a thread that takes them.
+/// Blocks `SIGTERM` and `SIGINT` so that a dedicated thread can wait for them.
 pub(crate) fn block_signals() -> Result<SigSet, String> {
     let signals: SigSet = [Signal::SIGTERM, Signal::SIGINT].into_iter().collect();
     signals.thread_block().map_err(|error| format!("cannot wait for signals: {error}"))?;
     Ok(signals)
 }
 
-/// Runs until it is told to end, or until this host ends. All threads of this process must block `signals`.
+/// Runs the daemon until it is stopped or fences this host. All threads of this process must block
+/// `signals`.
 pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(), String> {
     let text = settings_text(paths);
     let settings = &Settings::read(&text, &settings::host_name(), options)?;
@@ -62,7 +65,7 @@ pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(
     make_directory(&paths.run_dir(), 0o755, Owner::Writer).map_err(make)?;
     let pid_file = paths.at(PID_FILE);
     let _locked = write_pid(&pid_file)?;
-    // pcsd looks for the usual file, so `-p` names an additional one
+    // pcsd relies on the default PID file, so `-p` only adds a second one.
     let additional = settings.pid_file.as_ref().filter(|path| !is_same_file(path, &pid_file));
     let _additional = additional.map(|path| write_pid(path)).transpose()?;
     if let Err(error) =
@@ -94,14 +97,16 @@ pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(
     tracing::info!("sbd starts for node {} with {}", settings.node, devices(settings));
     let ended = guard(settings, paths, &inputs);
     for path in additional.into_iter().chain([&pid_file]) {
-        // the next one may begin
+        // Allow the next daemon to start.
         let _removed = fs::remove_file(path);
     }
     ended
 }
 
-/// Returns the text of the settings. A daemon that restarts after a crash keeps those of its predecessor: with
-/// another watchdog, or a mistake in the file, nobody would feed the watchdog that is armed.
+/// Returns the text of the settings file.
+///
+/// A daemon that restarts after a crash uses the copy saved by its predecessor. Otherwise a changed
+/// or invalid file could leave the armed watchdog unfed.
 fn settings_text(paths: &Paths) -> String {
     let copy = || fs::read_to_string(paths.run_dir().join(SETTINGS_COPY)).ok();
     report::is_relied_on(paths).then(copy).flatten().unwrap_or_else(|| settings::host_text(paths))
@@ -124,14 +129,14 @@ fn warn_of_ignored(settings: &Settings) {
     }
 }
 
-/// Names the disks and the watchdog.
+/// Lists the disks and the watchdog for a log message.
 fn devices(settings: &Settings) -> String {
     let disks = settings.disks.iter().map(|path| format!("disk {}", path.display()));
     let watchdog = settings.watchdog.iter().map(|path| format!("watchdog {}", path.display()));
     disks.chain(watchdog).collect::<Vec<_>>().join(", ")
 }
 
-/// Refuses settings with which this daemon could do nothing.
+/// Checks that a disk or a watchdog is configured, and that a configured watchdog exists.
 fn check(settings: &Settings) -> Result<(), String> {
     match &settings.watchdog {
         None if settings.disks.is_empty() => Err("there is nothing to do: neither a disk \
@@ -146,7 +151,7 @@ fn check(settings: &Settings) -> Result<(), String> {
     }
 }
 
-/// Writes the process id, and keeps others from doing the same.
+/// Locks the PID file and writes this process's PID to it.
 fn write_pid(path: &Path) -> Result<File, String> {
     let refuse = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
     let mut options = OpenOptions::new();
@@ -159,7 +164,7 @@ fn write_pid(path: &Path) -> Result<File, String> {
     Ok(file)
 }
 
-/// Returns the process id of the daemon of this host, if it runs.
+/// Returns the PID of the sbd daemon, or `None` if it is not running.
 pub fn process_id(paths: &Paths) -> Option<i32> {
     pid_file::holder(&paths.at(PID_FILE))
 }
@@ -176,14 +181,14 @@ fn spawn(
     thread.map(drop).map_err(|error| format!("cannot start a thread: {error}"))
 }
 
-/// Has this thread run before others: a busy host is no reason to end it.
+/// Gives this thread real-time priority, so that high load does not cause a reset.
 fn be_on_time() {
     if !on_time::make_real_time() {
         tracing::debug!("no real-time scheduling");
     }
 }
 
-/// Opens the socket on which the node daemon reports; only root may write to it.
+/// Opens the socket that receives the node daemon's reports. Only root may write to it.
 fn listen(path: &Path) -> Result<UnixDatagram, String> {
     let refuse = |error| format!("cannot listen on {}: {error}", path.display());
     if path.exists() {
@@ -194,7 +199,7 @@ fn listen(path: &Path) -> Result<UnixDatagram, String> {
     Ok(socket)
 }
 
-/// Passes on what the node daemon reports.
+/// Receives the node daemon's reports and forwards them as events.
 fn hear(socket: &UnixDatagram, events: &Sender<Event>) {
     let mut buffer = [0; REPORT_MAX];
     loop {
@@ -211,7 +216,7 @@ fn hear(socket: &UnixDatagram, events: &Sender<Event>) {
     }
 }
 
-/// Carries out what the core decides.
+/// Runs the main loop, which passes events to the state machine and performs its effects.
 fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result<(), String> {
     be_on_time();
     let resumed =
@@ -244,7 +249,8 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
             ));
         }
         guard.handle(now(), event, &mut out);
-        // nobody needs the proofs of a host whose cluster is stopped
+        // The time of the last proof only needs to survive a restart while other nodes rely on this
+        // host.
         let is_needed = guard.is_relied_on() && guard.last_proof() > stored_proof;
         if is_needed {
             stored_proof = guard.last_proof();
@@ -259,7 +265,7 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                         None => None,
                     };
                     if is_relied_on {
-                        // its time may be another one than before
+                        // The watchdog timeout may have changed across the restart.
                         tell_relied_on(settings, paths, true, watchdog.as_ref());
                     }
                     let disks = settings.disks.clone();
@@ -269,7 +275,8 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                     }
                 }
                 Effect::Feed => {
-                    // a watchdog that cannot be fed resets the host, which is what it is for
+                    // Only log the error. An unfed watchdog resets the host, which is the safe
+                    // outcome.
                     if let Some(Err(error)) = watchdog.as_mut().map(Watchdog::feed) {
                         tracing::error!("{error}");
                     }
@@ -296,7 +303,7 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
     }
 }
 
-/// Tells the cluster whether it can rely on the end of this host, and when that comes.
+/// Records for the node daemon whether this host fences itself, and how long that takes.
 fn tell_relied_on(settings: &Settings, paths: &Paths, relies: bool, watchdog: Option<&Watchdog>) {
     let resets = watchdog.filter(|_| settings.disks.is_empty());
     let guard = resets.map_or(report::Guard::Disks, |watchdog| report::Guard::Watchdog {
@@ -308,9 +315,11 @@ fn tell_relied_on(settings: &Settings, paths: &Paths, relies: bool, watchdog: Op
     }
 }
 
-/// Has `tell` say that this node is guarded. Whoever waits for it starts the cluster then, so a node that
-/// was fenced may have to wait until the others know that it was off. Finding out for how long (`safe`) may
-/// take seconds, and the caller has a watchdog to feed.
+/// Calls `notify` on a new thread after the start delay.
+///
+/// The cluster starts once sbd is ready, so a fenced node may have to wait until the other nodes
+/// have confirmed its fencing. `safe` computes that delay. It may block for seconds, so it must not
+/// run on the thread that feeds the watchdog.
 fn when_safe(
     delay: Delay,
     safe: impl FnOnce() -> u32 + Send + 'static,
@@ -328,21 +337,21 @@ fn when_safe(
     thread::Builder::new().name("sbd-ready".to_owned()).spawn(wait).map(drop)
 }
 
-/// Returns the time after which the other nodes count on the end of this one. A disk that hangs keeps
-/// the caller for seconds.
+/// Returns the number of seconds after which the other nodes consider this node fenced. Blocks for
+/// several seconds if a disk hangs.
 fn safe_delay(disks: &[PathBuf], watchdog_seconds: u32) -> u32 {
     let headers = disks.iter().filter_map(|path| table::header(&Disk::open(path).ok()?).ok());
     headers.map(|header| header.timeouts.msgwait).max().unwrap_or(2 * watchdog_seconds)
 }
 
-/// What one thread watches.
+/// This node's mailbox on one disk. Each mailbox is watched by its own thread.
 struct Mailbox {
     number: usize,
     path: PathBuf,
     node: String,
     starts_clean: bool,
     run: PathBuf,
-    /// Of all attempts: a disk that hangs is not asked again before it has answered.
+    /// The busy flag, shared across retries so that a hanging disk gets no further requests.
     is_busy: IsBusy,
 }
 
@@ -358,7 +367,7 @@ impl Mailbox {
         }
     }
 
-    /// Reads until the disk fails.
+    /// Polls the mailbox until the disk fails.
     fn read_on(&self, events: &Sender<Event>) -> Result<std::convert::Infallible, DiskError> {
         let disk = Disk::open_again(&self.path, &self.is_busy)?;
         let header = table::header(&disk)?;
@@ -371,15 +380,15 @@ impl Mailbox {
             self.read(&disk, &header, slot, events)?;
             let read = Event::DiskRead { disk: self.number, at, timeouts };
             if events.send(read).is_err() {
-                // the main thread has ended: so does the process
+                // The main thread has finished, so the process is about to exit.
                 thread::park();
             }
             pause(timeouts.pause());
         }
     }
 
-    /// Returns the times that this node keeps to. Other tools make disks whose times do not fit
-    /// together, and clusters rely on them.
+    /// Returns the timeouts that this node uses. Inconsistent timeouts are adjusted rather than
+    /// rejected, because other tools create such disks and existing clusters use them.
     fn timeouts(&self, header: &Header) -> Result<Timeouts, DiskError> {
         let msgwait = header.timeouts.msgwait;
         let safe = header.timeouts.safe();
@@ -395,8 +404,8 @@ impl Mailbox {
         Ok(safe)
     }
 
-    /// Empties the mailbox at the first start in a boot: what is in it has been obeyed. What came
-    /// since then is for this boot.
+    /// Clears the mailbox on the first start after boot, because any message in it was meant for
+    /// the previous boot. Later starts leave the mailbox unchanged.
     fn begin(&self, disk: &Disk, header: &Header, slot: u8) -> Result<(), DiskError> {
         let cleared = self.run.join(format!("sbd-cleared-{}", header.uuid_text()));
         if cleared.exists() {
@@ -443,7 +452,7 @@ impl Mailbox {
             }
         };
         if let Some(event) = event {
-            // where nobody listens, the process is ending
+            // Sending only fails if the process is exiting.
             let _told = events.send(event);
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! The watchdogs of a host: each resets it when it hears nothing for a while.
+//! Access to watchdog devices, which reset the host unless they are fed regularly.
 
 use std::fmt::Write as _;
 use std::fs::{self, File, OpenOptions};
@@ -15,45 +15,48 @@ use crate::command::pause;
 use crate::disk::FILES_VARIABLE;
 use crate::feeder::Feeder;
 
-/// Where the kernel lists them. Reading there, unlike opening one, begins nothing.
+/// The sysfs directory that lists watchdogs. Unlike opening a device, reading it does not arm a
+/// watchdog.
 const CLASS: &str = "/sys/class/watchdog";
 
-/// The time of a test.
+/// The watchdog timeout used by `test`.
 const TEST_SECONDS: u32 = 5;
 
-/// The timeouts that are tried for a watchdog that a feeder takes over. Hardware has upper limits.
+/// The timeouts to try, longest first, when the feeder takes over a watchdog. Hardware may reject
+/// long timeouts.
 const IDLE_SECONDS: [u32; 4] = [600, 240, 60, 30];
 
-/// Sets the time after which a watchdog resets the host, in seconds (`WDIOC_SETTIMEOUT`).
+/// The ioctl that sets the watchdog timeout in seconds (`WDIOC_SETTIMEOUT`).
 const SET_TIMEOUT: ioctl::Opcode = ioctl::opcode::read_write::<i32>(b'W', 6);
 
-/// Switches a watchdog on or off (`WDIOC_SETOPTIONS`).
+/// The ioctl that enables or disables a watchdog (`WDIOC_SETOPTIONS`).
 const SET_OPTIONS: ioctl::Opcode = ioctl::opcode::read::<i32>(b'W', 4);
 
-/// The option that switches it off (`WDIOS_DISABLECARD`).
+/// The option that disables a watchdog (`WDIOS_DISABLECARD`).
 const DISABLE: i32 = 1;
 
-/// A feeder that was killed closes the device within these attempts to open it.
+/// The number of attempts to open the device while a killed feeder still holds it.
 const OPEN_ATTEMPTS: u32 = 100;
 const OPEN_PAUSE: Duration = Duration::from_millis(10);
 
-/// A watchdog that this daemon feeds; dropped without [`Watchdog::give_back`], it resets the host.
+/// An armed watchdog. If it is dropped without a call to [`Watchdog::disarm`], it resets the host.
 #[derive(Debug)]
 pub(crate) struct Watchdog {
     path: PathBuf,
     device: File,
     feeder: Feeder,
-    /// The time that it really waits. Hardware knows some times only.
+    /// The actual timeout. The hardware may not support the requested value.
     seconds: u32,
 }
 
 impl Watchdog {
-    /// Begins with a watchdog.
+    /// Arms a watchdog with a timeout of at most `seconds`, which is how long the other nodes wait.
+    ///
+    /// If `is_relied_on` is `true`, a longer actual timeout is accepted, and the caller must report
+    /// it to the other nodes.
     ///
     /// # Errors
-    /// There is none, another program has it, or it would wait for longer: the other nodes count on the end of
-    /// this host after `seconds`. One that they rely on already (`is_relied_on`) stays on: the caller tells them
-    /// its real time.
+    /// Returns an error if the device is missing or in use, or if its actual timeout is too long.
     pub(crate) fn arm(
         paths: &Paths,
         path: &Path,
@@ -88,14 +91,14 @@ impl Watchdog {
              set SBD_WATCHDOG_TIMEOUT={real} in /etc/default/sbd, or create the disks with '-1 {real}'",
             path.display()
         );
-        // the host must not end because of a wrong setting
+        // Disarm the watchdog, so that a wrong setting does not reset the host.
         Err(match watchdog.give_back() {
             Ok(()) => refusal,
             Err(error) => format!("{refusal}. {error}"),
         })
     }
 
-    /// Begins with a watchdog, whatever time it really waits.
+    /// Arms a watchdog without checking its actual timeout.
     fn begin(paths: &Paths, path: &Path, seconds: u32, set_time: SetTime) -> Result<Self, String> {
         let refuse = |what: &str, error: io::Error| {
             format!("the watchdog {} {what}: {error}", path.display())
@@ -107,31 +110,28 @@ impl Watchdog {
         match real {
             Ok(seconds) => Ok(Self { seconds, ..watchdog }),
             Err(error) => {
-                // the host must not end because of a wrong setting
+                // Disarm the watchdog, so that a wrong setting does not reset the host.
                 let _given_back = watchdog.give_back();
                 Err(refuse(&format!("cannot wait {seconds} s"), error))
             }
         }
     }
 
-    /// Returns the time that it really waits.
+    /// Returns the actual timeout.
     pub(crate) fn seconds(&self) -> u32 {
         self.seconds
     }
 
-    /// Has it wait for the whole time again.
-    ///
-    /// # Errors
-    /// It cannot be told.
+    /// Restarts the watchdog's timer.
     pub(crate) fn feed(&mut self) -> Result<(), String> {
         let fed = self.device.write_all(&[0]);
         fed.map_err(|error| format!("the watchdog {} is not fed: {error}", self.path.display()))
     }
 
-    /// Switches it off. If it cannot be switched off, a feeder takes it over.
+    /// Disables the watchdog. If it cannot be disabled, hands it over to a feeder process.
     ///
     /// # Errors
-    /// It stays on, and will reset the host.
+    /// Returns an error if the watchdog stays armed and will reset the host.
     pub(crate) fn give_back(mut self) -> Result<(), String> {
         let path = self.path.display();
         let stays_on =
@@ -139,7 +139,8 @@ impl Watchdog {
         if !has_nowayout(&self.path) && disable(&self.device) != Err(Errno::BUSY) {
             return self.device.write_all(b"V").map_err(stays_on);
         }
-        // At shutdown systemd ends the feeder, and the rest of the shutdown must fit into one timeout.
+        // Use the longest timeout, because systemd kills the feeder at shutdown and the shutdown
+        // must finish before the watchdog fires.
         let _longest = IDLE_SECONDS
             .into_iter()
             .filter(|seconds| *seconds > self.seconds)
@@ -166,7 +167,8 @@ fn open(path: &Path, feeder: &Feeder) -> io::Result<File> {
     open()
 }
 
-/// Switches a watchdog off. The kernel answers `EBUSY` for one with `nowayout`; old drivers lack the request.
+/// Disables a watchdog. The kernel returns `EBUSY` if `nowayout` is set. Old drivers do not support
+/// this ioctl.
 fn disable(device: &File) -> rustix::io::Result<()> {
     let mut option = DISABLE;
     #[allow(unsafe_code, reason = "rustix has no function for watchdogs")]
@@ -176,14 +178,16 @@ fn disable(device: &File) -> rustix::io::Result<()> {
     }
 }
 
-/// Returns the name of a watchdog below [`CLASS`]. `/dev/watchdog` is another name of the first one.
+/// Returns the name of a watchdog's directory in [`CLASS`]. `/dev/watchdog` is an alias of
+/// `watchdog0`.
 fn kernel_name(path: &Path) -> String {
     let real = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let name = real.file_name().unwrap_or_default().to_string_lossy();
     if name == "watchdog" { "watchdog0".to_owned() } else { name.into_owned() }
 }
 
-/// Reads the attribute `nowayout`, which not every kernel provides. A test's plain file has it beside itself.
+/// Reads the sysfs attribute `nowayout`, which not every kernel provides. If `path` is a regular
+/// file, as in tests, reads a sibling file with that extension.
 fn has_nowayout(path: &Path) -> bool {
     let attribute = if path.is_file() {
         path.with_extension("nowayout")
@@ -198,7 +202,7 @@ pub fn is_nowayout(paths: &Paths, path: &Path) -> bool {
     has_nowayout(path) || Feeder::new(paths, &kernel_name(path)).was_needed()
 }
 
-/// Sets the time of a watchdog; returns the one that it takes.
+/// A function that sets the watchdog timeout and returns the value that the device accepted.
 type SetTime = fn(&File, u32) -> io::Result<u32>;
 
 fn set_time(device: &File, seconds: u32) -> io::Result<u32> {
@@ -207,7 +211,7 @@ fn set_time(device: &File, seconds: u32) -> io::Result<u32> {
     // SAFETY: this request reads and writes one C int.
     let answer =
         unsafe { ioctl::ioctl(device, ioctl::Updater::<SET_TIMEOUT, i32>::new(&mut time)) };
-    // for tests a plain file is a watchdog that never bites
+    // In tests, a regular file acts as a watchdog that never fires.
     let is_file = device.metadata().is_ok_and(|found| found.is_file())
         && std::env::var_os(FILES_VARIABLE).is_some();
     match answer {
@@ -217,11 +221,11 @@ fn set_time(device: &File, seconds: u32) -> io::Result<u32> {
     }
 }
 
-/// A watchdog of this host.
+/// A watchdog device of this host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
     pub path: PathBuf,
-    /// What it calls itself.
+    /// The identity string reported by the driver.
     pub identity: String,
     pub driver: Option<String>,
 }
@@ -247,7 +251,7 @@ fn all_below(class: &Path) -> Vec<Found> {
     found
 }
 
-/// Tells whether a path is that of a watchdog, without opening it: that would begin its time.
+/// Returns `true` if `path` is a watchdog. Does not open the device, because that would arm it.
 pub fn is_one(path: &Path) -> bool {
     let Ok(found) = path.metadata() else { return false };
     if found.is_file() {
@@ -260,8 +264,8 @@ pub fn is_one(path: &Path) -> bool {
         && name.is_some_and(|name| name.to_string_lossy().starts_with("watchdog"))
 }
 
-/// Begins with a watchdog and never feeds it, so that it resets this host. Returns only when that does
-/// not happen, and says why.
+/// Arms a watchdog and lets it reset this host. Returns an error message if the reset does not
+/// happen.
 pub fn test(paths: &Paths, path: &Path) -> String {
     let armed = match Watchdog::begin(paths, path, TEST_SECONDS, set_time) {
         Ok(armed) => armed,
@@ -277,7 +281,7 @@ pub(crate) fn describe(all: &[Found]) -> String {
     let mut text = format!("\nDiscovered {} watchdog devices:\n", all.len());
     for (number, Found { path, identity, driver }) in all.iter().enumerate() {
         let driver = driver.as_deref().unwrap_or("<unknown>");
-        // writing to a String cannot fail
+        // Writing to a `String` cannot fail.
         let _infallible = write!(
             text,
             "\n[{}] {}\nIdentity: {identity}\nDriver: {driver}\n",
@@ -301,7 +305,7 @@ mod tests {
             Watchdog::arm_with(&paths, file.path(), 5, false, |_, _| Ok(60)).expect_err("refused");
         assert!(refused.contains("after 60 s") && refused.contains("count on 5 s"), "{refused}");
         assert_eq!(std::fs::read(file.path()).expect("read"), b"V", "it is switched off");
-        // one that bites earlier harms nobody
+        // A shorter timeout than requested is safe.
         Watchdog::arm_with(&paths, file.path(), 5, false, |_, _| Ok(4)).expect("armed");
         std::fs::write(file.path(), "").expect("emptied");
         let armed =

@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use pengine::status::ResourceStatus;
 
-/// How many of an agent's primitives there are, and where.
+/// The number of primitives that use one agent, in total and per node.
 #[derive(Default)]
 struct Tally<'a> {
     all: usize,
     by_node: BTreeMap<&'a str, usize>,
 }
 
-/// The lines for primitives, with bullets; `with_idle` tells of those that run nowhere, too.
+/// Returns one bullet line per agent and node. If `with_idle` is `true`, inactive primitives are
+/// counted too.
 pub(crate) fn lines<'a>(
     primitives: impl Iterator<Item = &'a ResourceStatus>,
     with_idle: bool,
@@ -37,7 +38,7 @@ pub(crate) fn lines<'a>(
     lines
 }
 
-/// The lines for the primitives on one node.
+/// Returns one bullet line per agent for the primitives on one node.
 pub(crate) fn lines_of_node<'a>(
     primitives: impl Iterator<Item = &'a ResourceStatus>,
 ) -> Vec<String> {

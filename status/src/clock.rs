@@ -1,4 +1,4 @@
-//! The time here, for the scheduler, for rules, and for what is said until when.
+//! The current time and time formatting, in UTC and in the local time zone.
 
 use std::sync::LazyLock;
 
@@ -6,48 +6,48 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use model::calendar::Moment;
 
-/// Writes a moment as ISO 8601, in UTC.
+/// Formats a timestamp as ISO 8601 in UTC.
 pub fn write(moment: Timestamp) -> String {
     moment.strftime("%Y-%m-%d %H:%M:%SZ").to_string()
 }
 
-/// Writes a moment, in milliseconds since the epoch, as a clock here shows it.
+/// Formats milliseconds since the epoch as local date and time.
 pub fn local(ms: i64) -> String {
     let moment = Timestamp::from_millisecond(ms).unwrap_or_default();
     moment.to_zoned(zone().clone()).strftime("%Y-%m-%d %H:%M:%S").to_string()
 }
 
-/// Returns the time of day at a moment in milliseconds since 1970.
+/// Formats milliseconds since the epoch as local time of day.
 pub(crate) fn time_of_day(ms: i64) -> String {
     let moment = Timestamp::from_millisecond(ms).unwrap_or_default();
     moment.to_zoned(zone().clone()).strftime("%H:%M:%S").to_string()
 }
 
-/// Returns the present moment as ISO 8601.
+/// Returns the current time as ISO 8601 in UTC.
 pub fn now() -> String {
     write(Timestamp::now())
 }
 
-/// Returns the zone of local time, which is read once.
+/// Returns the local time zone, which is loaded on first use.
 pub fn zone() -> &'static TimeZone {
     static ZONE: LazyLock<TimeZone> = LazyLock::new(exec::local_zone);
     &ZONE
 }
 
-/// Returns the present moment in local time.
+/// Returns the current time with the local UTC offset.
 pub fn here() -> Moment {
     let now = Timestamp::now();
     let offset = zone().to_offset(now).seconds();
     Moment { seconds: now.as_second(), offset: i64::from(offset) }
 }
 
-/// Returns how local time differs from UTC at a moment, in seconds east.
+/// Returns the local UTC offset at the given Unix time, in seconds east of UTC.
 pub fn offset_at(seconds: i64) -> Option<i64> {
     let moment = Timestamp::from_second(seconds).ok()?;
     Some(i64::from(zone().to_offset(moment).seconds()))
 }
 
-/// Returns what the scheduler is told: the present moment, and how local time differs from UTC.
+/// Returns the current time and scheduler options that contain the local UTC offset.
 pub fn scheduler() -> (model::WallTime, pengine::Options) {
     let now = here();
     let options = pengine::Options { utc_offset: now.offset, ..pengine::Options::default() };

@@ -1,12 +1,12 @@
-//! Clones as `crm_simulate` and `crm_mon` list them: nodes by state, and instances in full only
-//! where there is something to say about them.
+//! Formats clones as `crm_simulate` and `crm_mon` do. Nodes are grouped by state, and only
+//! instances in an unusual state get their own line.
 
 use pengine::status::{ResourceKind, ResourceStatus, Status};
 
 use crate::scope::Scope;
 use crate::status_text::{collective_flags, flags, nest, resource_lines};
 
-/// How an instance is shown.
+/// The way in which a clone instance is displayed.
 enum Shown {
     InFull,
     Promoted(String),
@@ -14,7 +14,7 @@ enum Shown {
     NotAtAll,
 }
 
-/// The lines of a clone, with bullets and relative indentation.
+/// Returns the lines of a clone, with bullets and relative indentation.
 pub(crate) fn lines(
     resource: &ResourceStatus,
     promotable: bool,
@@ -46,7 +46,8 @@ pub(crate) fn lines(
         }
         match shown(instance, unique || scope.detail) {
             Shown::InFull => {
-                // primitives that are listed one by one are so whether they run or not
+                // Primitive instances that are listed individually appear even if they are
+                // inactive.
                 let primitive = instance.kind == ResourceKind::Primitive;
                 let active_only = scope.active_only && !primitive;
                 let scope = Scope { active_only, ..scope };
@@ -81,7 +82,7 @@ fn shown(instance: &ResourceStatus, one_by_one: bool) -> Shown {
         let leftover = instance.orphaned && !instance.active;
         return if leftover { Shown::NotAtAll } else { Shown::InFull };
     }
-    // (what is under way in a group is no state of the group)
+    // A pending operation of a group member does not make the group pending.
     let pending = instance.pending.is_some();
     if !instance.active && !pending {
         return Shown::NotAtAll;
@@ -108,9 +109,9 @@ fn any(resource: &ResourceStatus, what: &dyn Fn(&ResourceStatus) -> bool) -> boo
     what(resource) || resource.children.iter().any(|child| any(child, what))
 }
 
-/// The nodes without an instance, by why there is none.
+/// Appends the nodes that run no instance, grouped by reason.
 fn inactive(resource: &ResourceStatus, status: &Status, scope: Scope<'_>, lines: &mut Vec<String>) {
-    // the clone's own wish or, without one, what its instances are told
+    // Use the clone's target role, or else that of its first instance.
     let instance = resource.children.first();
     let wish = resource.target_role.as_ref().or_else(|| instance?.target_role.as_ref());
     let disabled = wish.is_some_and(|role| role == "Stopped");
@@ -137,7 +138,8 @@ fn inactive(resource: &ResourceStatus, status: &Status, scope: Scope<'_>, lines:
     }
 }
 
-/// Tells whether a history's name means a resource or something in it.
+/// Returns `true` if `name`, taken from an operation history, refers to `resource` or one of its
+/// descendants.
 fn names(resource: &ResourceStatus, name: &str) -> bool {
     resource.name == name
         || resource.id == name

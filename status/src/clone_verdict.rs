@@ -1,4 +1,5 @@
-//! What is to be said of a clone as a whole: where it runs, why not elsewhere, and who is promoted.
+//! Summarizes the placement of a clone: where it runs, why other nodes have no instance, and which
+//! instances are promoted.
 
 use std::collections::BTreeSet;
 
@@ -9,8 +10,8 @@ use pengine::explain::{Cause, Explanation, NodeAccount, Promotion};
 use crate::effective::effective;
 use crate::explain_text::{against, cause, why_unavailable};
 
-/// Judges the clone that these explanations are of; nothing where they are of none, or of one whose
-/// instances differ.
+/// Summarizes the clone whose instances the explanations describe. Returns no lines if the resource
+/// is not in a clone or the clone is globally unique.
 pub fn lines(asked: &[&Explanation], document: &Element) -> Vec<String> {
     let Some(first) = asked.first() else { return Vec::new() };
     let is_clone = |id: &&String| {
@@ -32,7 +33,8 @@ pub fn lines(asked: &[&Explanation], document: &Element) -> Vec<String> {
     let is_full = limit.is_some_and(|limit| homes.len() >= limit);
     for account in first.nodes.iter().filter(|account| !homes.contains(account.node.as_str())) {
         let node = &account.node;
-        // a greater clone-max does not help against a constraint, a failure or the health of a node
+        // Raising `clone-max` does not help if a constraint, a failure or node health bans the
+        // node.
         let is_banned = account
             .contributions
             .iter()
@@ -51,13 +53,13 @@ pub fn lines(asked: &[&Explanation], document: &Element) -> Vec<String> {
     lines
 }
 
-/// Returns the account that says most against a node.
+/// Returns the lowest-scoring entry for `node` among all instances.
 fn worst<'a>(asked: &[&'a Explanation], node: &str) -> Option<&'a NodeAccount> {
     let accounts = asked.iter().flat_map(|one| &one.nodes).filter(|account| account.node == node);
     accounts.filter(|account| account.score.is_some()).min_by_key(|account| account.score)
 }
 
-/// Says who is promoted, and by how much it won.
+/// Describes which instances are promoted, and their score margin over the runner-up.
 fn promotion(asked: &[&Explanation]) -> Option<String> {
     let mut ranked: Vec<(&str, &Promotion, bool)> = asked
         .iter()
@@ -68,7 +70,7 @@ fn promotion(asked: &[&Explanation]) -> Option<String> {
     ranked.sort_by_key(|(_, promotion, is_promoted)| {
         (std::cmp::Reverse(*is_promoted), std::cmp::Reverse(promotion.score))
     });
-    // the members of a cloned group have one promotion
+    // All members of a cloned group share one promotion score.
     ranked.dedup_by_key(|(node, ..)| *node);
     let (promoted, others): (Vec<_>, Vec<_>) = ranked.into_iter().partition(|(.., is)| *is);
     let with_score = |(node, promotion, _): &(&str, &Promotion, bool)| {
@@ -99,7 +101,8 @@ mod tests {
     use model::WallTime;
     use pengine::explain::explain;
 
-    /// A clone on three nodes, with these options; `n2` wants to be promoted by 100, `n1` by 10.
+    /// Returns the summary for a clone on three nodes with the given meta attributes. The promotion
+    /// scores are 10 on `n1`, 100 on `n2` and 5 on `n3`.
     fn told(meta: &[(&str, &str)], constraints: &str) -> Vec<String> {
         let meta: String = meta
             .iter()

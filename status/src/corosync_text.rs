@@ -1,14 +1,14 @@
-//! The texts of corosync-cfgtool, corosync-quorumtool and corosync-cmapctl.
+//! The output formats of `corosync-cfgtool`, `corosync-quorumtool` and `corosync-cmapctl`.
 //!
-//! Pure: text = f(status). Scripts, exporters and agents parse these, so every blank counts; the
-//! forms were taken from runs of corosync 3.1.7's tools. What we have no value for is left out.
+//! Scripts, exporters and agents parse this output, so whitespace matters. The formats match
+//! corosync 3.1.7. Values that Systole does not have are omitted.
 
 use std::fmt::Write as _;
 
 use corosync_conf::{Conf, Section};
 use model::group::{ContactState, GroupStatus, LinkId, NodeStatus};
 
-/// Returns what `corosync-cfgtool -s` prints.
+/// Returns the output of `corosync-cfgtool -s`.
 pub fn links(status: &GroupStatus) -> String {
     let mut out = heading(status);
     for (link, address) in own_links(status) {
@@ -26,8 +26,8 @@ pub fn links(status: &GroupStatus) -> String {
     out
 }
 
-/// Returns what `corosync-cfgtool -s -b` prints: a character a node, `n` this one, 3 connected, 1
-/// not.
+/// Returns the output of `corosync-cfgtool -s -b`. Each node is one character: `n` for the local
+/// node, `3` for connected and `1` for disconnected.
 pub fn links_brief(status: &GroupStatus) -> String {
     let mut out = heading(status);
     for (link, address) in own_links(status) {
@@ -42,7 +42,7 @@ pub fn links_brief(status: &GroupStatus) -> String {
     out
 }
 
-/// Tells whether a link to any node is down: then `corosync-cfgtool -s -b` ends with 1.
+/// Returns `true` if a link to any node is down. In that case `corosync-cfgtool -s -b` exits with 1.
 pub fn has_faulty_link(status: &GroupStatus) -> bool {
     own_links(status).iter().any(|(link, _)| {
         nodes_on(status, *link)
@@ -50,7 +50,7 @@ pub fn has_faulty_link(status: &GroupStatus) -> bool {
     })
 }
 
-/// Returns what `corosync-cfgtool -n` prints: the other members and their links.
+/// Returns the output of `corosync-cfgtool -n`, which lists the other members and their links.
 pub fn nodes(status: &GroupStatus) -> String {
     let mut out = heading(status);
     let own = own_links(status);
@@ -90,21 +90,23 @@ fn is_up(node: &NodeStatus, link: LinkId) -> bool {
     node.links.iter().any(|known| known.link == link && known.up)
 }
 
-/// How `corosync-quorumtool` names members.
+/// The options for the member list of `corosync-quorumtool`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MemberStyle {
-    /// Addresses in place of names (`-i`).
+    /// Shows addresses instead of names (`-i`).
     pub addresses: bool,
-    /// Those of all links (`-a`).
+    /// Shows the addresses of all links (`-a`).
     pub all: bool,
-    /// Numbers in hexadecimal (`-H`).
+    /// Shows node IDs in hexadecimal (`-H`).
     pub hex: bool,
-    /// The column of the quorum device, for programs (`-p`).
+    /// Always includes the quorum device column, for machine-readable output (`-p`).
     pub machine: bool,
 }
 
-/// Returns what `corosync-quorumtool` and `corosync-quorumtool -s` print; `date` is the time in
-/// ctime's form. The tool ends with 0 when quorate, else with 2.
+/// Returns the output of `corosync-quorumtool -s`, which is the tool's default. `date` must be in
+/// `ctime` format.
+///
+/// The tool exits with 0 if the partition is quorate, and with 2 otherwise.
 pub fn quorum(status: &GroupStatus, style: MemberStyle, date: &str) -> String {
     let votes = &status.quorum;
     let blocked = if votes.quorate { " " } else { "Activity blocked" };
@@ -143,7 +145,7 @@ pub fn quorum(status: &GroupStatus, style: MemberStyle, date: &str) -> String {
     out
 }
 
-/// Returns what `corosync-quorumtool -l` prints.
+/// Returns the output of `corosync-quorumtool -l`.
 pub fn members_table(status: &GroupStatus, style: MemberStyle) -> String {
     let mut out = String::from("\nMembership information\n----------------------\n");
     out.push_str("    Nodeid      Votes ");
@@ -176,7 +178,8 @@ fn called(node: &NodeStatus, style: MemberStyle) -> String {
     }
 }
 
-/// Returns the view's name as corosync writes it: lowest member, dot, number in hexadecimal.
+/// Returns the ring ID in corosync's format: the lowest member ID, a dot, and the membership view
+/// number in hexadecimal.
 pub fn ring_id(status: &GroupStatus) -> String {
     let lowest = status.members().map(|node| node.id.0).min().unwrap_or(0);
     format!("{lowest}.{:x}", status.view.unwrap_or(0))
@@ -185,11 +188,10 @@ pub fn ring_id(status: &GroupStatus) -> String {
 /// One key of `corosync-cmapctl`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CmapEntry {
-    /// Its name: `nodelist.node.0.ring0_addr`.
+    /// The key, such as `nodelist.node.0.ring0_addr`.
     pub key: String,
-    /// Its type: `str`, `u8`, `u16`, `u32`, `u64`.
+    /// The value type: `str`, `u8`, `u16`, `u32` or `u64`.
     pub kind: &'static str,
-    /// Its value.
     pub value: String,
 }
 
@@ -199,8 +201,8 @@ impl std::fmt::Display for CmapEntry {
     }
 }
 
-/// Returns the keys `corosync-cmapctl` lists, in its order: the file, the members, what is
-/// effective now.
+/// Returns the sorted entries that `corosync-cmapctl` lists: the settings from `corosync.conf`, the
+/// members, and runtime values.
 pub fn cmap(conf: &Conf, status: &GroupStatus) -> Vec<CmapEntry> {
     let mut all = Vec::new();
     let root = &conf.document.root;
@@ -248,10 +250,10 @@ pub fn cmap(conf: &Conf, status: &GroupStatus) -> Vec<CmapEntry> {
 }
 
 fn settings(prefix: &str, section: &Section, all: &mut Vec<CmapEntry>) {
-    // A link's number is in its keys; a key in the file is nobody's business.
+    // The link number is already part of the key path, and the encryption key is secret.
     let hidden = ["linknumber", "ringnumber", "key"];
     for setting in section.settings().filter(|setting| !hidden.contains(&setting.key.as_str())) {
-        // Of a repeated key the last counts.
+        // If a key is repeated, the last value wins.
         let key = format!("{prefix}.{}", setting.key);
         all.retain(|entry| entry.key != key);
         put(all, key, kind_of(&setting.key, &setting.value), &setting.value);
@@ -265,7 +267,7 @@ fn subtree(prefix: &str, section: &Section, all: &mut Vec<CmapEntry>) {
     }
 }
 
-/// Returns the type corosync gives a key of the file.
+/// Returns the cmap type that corosync uses for a `corosync.conf` setting.
 fn kind_of(key: &str, value: &str) -> &'static str {
     if value.parse::<u64>().is_err() {
         return "str";

@@ -1,4 +1,5 @@
-//! How long operations take: monitors, as the executor of their node counts them, and the others, as events tell.
+//! Statistics on operation durations. Those of monitors come from the executor, and those of other
+//! operations come from recorded events.
 
 use std::collections::BTreeMap;
 
@@ -8,35 +9,36 @@ use serde::{Deserialize, Serialize};
 use crate::clock;
 use crate::events::Event;
 
-/// An operation that takes more of its time limit than this, in percent, will sooner or later exceed it.
+/// The percentage of its timeout above which an operation is reported as close to timing out.
 const CLOSE_PERCENT: u64 = 70;
 
 /// A recurring operation of a resource on a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Repetition {
-    /// The resource; instances may have numbers.
+    /// The resource ID, possibly with an instance number.
     pub resource: String,
-    /// The node; its executor need not say it.
+    /// The node name. The executor may leave it empty.
     #[serde(default)]
     pub node: String,
-    /// `monitor`, nearly always.
+    /// The action, usually `monitor`.
     pub action: String,
     /// Milliseconds between two runs.
     pub interval_ms: u64,
-    /// What a run may take.
+    /// The timeout of one run.
     pub timeout_ms: u64,
-    /// When the last run ended, in milliseconds since 1970; none before the first has.
+    /// The end of the last run in milliseconds since the epoch, or `None` if no run has finished.
     pub last_ms: Option<i64>,
-    /// When the next one begins; none while one is under way.
+    /// The start of the next run in milliseconds since the epoch, or `None` while a run is in
+    /// progress.
     pub next_ms: Option<i64>,
-    /// What a run usually takes.
+    /// The typical duration of a run.
     pub usual_ms: u64,
-    /// What the longest run took.
+    /// The duration of the longest run.
     pub longest_ms: u64,
 }
 
 impl Repetition {
-    /// Says when it ran last and runs next, then how long it takes.
+    /// Describes the last run, the next run and the durations.
     pub fn lines(&self) -> Vec<String> {
         let name = format!("{} every {}", self.action, Interval(self.interval_ms));
         let last = match self.last_ms {
@@ -62,20 +64,20 @@ impl Repetition {
     }
 }
 
-/// How long the runs of an operation took that went well.
+/// Duration statistics for the successful runs of an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Durations {
-    /// `start`, `stop` …
+    /// The action, such as `start` or `stop`.
     pub action: String,
-    /// How many runs are known.
+    /// The number of recorded runs.
     pub runs: usize,
-    /// What one usually takes: half of them took no longer.
+    /// The median duration.
     pub usual_ms: u64,
-    /// What the longest took.
+    /// The longest duration.
     pub longest_ms: u64,
 }
 
-/// Returns how long the operations of a resource took that are done once, as its events tell.
+/// Computes duration statistics for a resource's non-recurring operations from `events`.
 pub fn durations(id: &str, events: &[Event]) -> Vec<Durations> {
     let mut known: BTreeMap<String, Vec<u64>> = BTreeMap::new();
     for operation in events.iter().filter_map(Event::operation) {
@@ -97,7 +99,8 @@ pub fn durations(id: &str, events: &[Event]) -> Vec<Durations> {
     told.collect()
 }
 
-/// Says what the operations usually take that are done once; nothing where each was done once only.
+/// Formats the typical duration of each operation that ran more than once. Returns `None` if there
+/// is no such operation.
 pub fn usually(durations: &[Durations]) -> Option<String> {
     let told: Vec<String> = durations
         .iter()

@@ -1,4 +1,5 @@
-//! The value that holds for a resource: its own, its template's, those of what it is in, or a default.
+//! Resolves the effective attribute values of a resource from the resource itself, its template,
+//! its parents and the defaults.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -10,8 +11,8 @@ use model::Interval;
 
 use crate::clock;
 
-/// Returns the value that the sets of an element give a name now, as the scheduler reads them: by their scores, rules
-/// and references. Of equal sets the last one counts.
+/// Returns the current value of `name` in an element's attribute sets. Scores, rules and references
+/// are evaluated as in the scheduler. Among equal sets, the last one wins.
 fn now(document: &Element, element: &Element, kind: &str, name: &str) -> Option<String> {
     let refers = |one: &Element| one.get("id-ref").is_some();
     let mut sets = element.children_named(kind);
@@ -25,13 +26,13 @@ fn now(document: &Element, element: &Element, kind: &str, name: &str) -> Option<
     all(document, element, kind).remove(name)
 }
 
-/// Returns all values that the sets of an element give now, as the scheduler reads them.
+/// Returns all current values of an element's attribute sets, evaluated as in the scheduler.
 pub fn all(document: &Element, element: &Element, kind: &str) -> BTreeMap<String, String> {
     let (moment, _) = clock::scheduler();
     pengine::values(document, element, kind, moment)
 }
 
-/// Returns the value of an attribute in the sets that are always in effect; the first counts.
+/// Returns the first value of `name` in the element's own attribute sets that have no rule.
 pub fn own<'a>(element: &'a Element, kind: &'a str, name: &str) -> Option<&'a str> {
     element
         .children_named(kind)
@@ -41,12 +42,13 @@ pub fn own<'a>(element: &'a Element, kind: &'a str, name: &str) -> Option<&'a st
         .get("value")
 }
 
-/// Meta attributes come from those that hold the resource, and from the defaults, too.
+/// Returns the effective value of a resource's attribute. Meta attributes are also inherited from
+/// parent resources and `rsc_defaults`.
 pub fn effective(document: &Element, element: &Element, kind: &str, name: &str) -> Option<String> {
     effective_below(document, element, |id| cib::resources::parent(document, id), kind, name)
 }
 
-/// As [`effective`], for one who knows in which resource each lies.
+/// Like [`effective`], but uses `parent_of` to look up parent resources.
 pub fn effective_below<'a>(
     document: &Element,
     element: &Element,
@@ -70,15 +72,16 @@ pub fn effective_below<'a>(
     now(document, document.at(&["configuration", "rsc_defaults"])?, kind, name)
 }
 
-/// How long an operation may take that has no time limit in the configuration.
+/// The default timeout of an operation.
 pub const OPERATION_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Returns how long an action of a primitive may take. The template must be in the primitive already.
+/// Returns the timeout of a primitive's action. The primitive's template must already be expanded.
 pub fn operation_timeout(document: &Element, primitive: &Element, action: &str) -> Duration {
     timeout_of(document, primitive, |operation| operation.get("name") == Some(action))
 }
 
-/// Returns how long the first of a primitive's operations that is meant may take, or one that is not configured.
+/// Returns the timeout of the first operation that matches the predicate, or the default timeout if
+/// none matches.
 pub(crate) fn timeout_of(
     document: &Element,
     primitive: &Element,
@@ -108,8 +111,9 @@ fn template<'a>(document: &'a Element, element: &Element) -> Option<&'a Element>
     resources.children_named("template").find(|known| known.id() == Some(name))
 }
 
-/// Returns a primitive with the content of its template as the scheduler has it: what the template says comes first,
-/// and an operation takes the place of those that the template has with its name.
+/// Returns a primitive with its template expanded as in the scheduler. The template's content comes
+/// first. An operation of the primitive replaces the template's operations with the same name and
+/// role.
 pub fn expanded<'a>(document: &Element, element: &'a Element) -> Cow<'a, Element> {
     let Some(template) = template(document, element) else { return Cow::Borrowed(element) };
     let mut whole = template.clone();
@@ -145,8 +149,8 @@ pub fn expanded<'a>(document: &Element, element: &'a Element) -> Cow<'a, Element
     Cow::Owned(whole)
 }
 
-/// Puts the content of a primitive's template into the primitive, after its own and without the values that it has
-/// itself.
+/// Returns a primitive with its template's content appended, except for values that the primitive
+/// sets itself.
 pub fn with_template(document: &Element, element: &Element) -> Element {
     let Some(template) = template(document, element) else { return element.clone() };
     let mut merged = element.clone();

@@ -1,5 +1,5 @@
-//! The files in which a node keeps events. The newest one grows; when it is full or old, it is renamed and the
-//! oldest one goes.
+//! The rotating files in which a node stores events. When the current file is full or too old, it
+//! is renamed and the oldest file is deleted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, OpenOptions};
@@ -12,33 +12,34 @@ use memchr::memmem::Finder;
 
 use crate::events::{Event, Told};
 
-/// So many files are kept, of so many bytes each: some ten thousand events.
+/// The number of files to keep. Together they hold tens of thousands of events.
 const FILES: u32 = 4;
 const BYTES_MAX: u64 = 4 << 20;
 
-/// So much of a file is searched at a time.
+/// The number of bytes that are searched at a time.
 const PIECE: usize = 256 << 10;
 
-/// The last events are looked for in so many bytes at the end of a file, then in so many times as much, and so on.
+/// The number of bytes that `last` first reads from the end of a file. Each further attempt reads
+/// `GROWTH` times as much.
 const LAST_PIECE: u64 = 64 << 10;
 const GROWTH: u64 = 4;
 
-/// Events are kept for about so long. Each file takes the events of its share of this time at most.
+/// The approximate retention time of events. Each file covers at most `AGE_MAX / FILES`.
 const AGE_MAX: Duration = Duration::from_secs(180 * 24 * 3600);
 
-/// Writes events.
+/// A writer that appends events and rotates the files.
 #[derive(Debug)]
 pub struct EventFiles {
     directory: PathBuf,
     newest: Option<Newest>,
 }
 
-/// The file that grows.
+/// The file to which events are currently appended.
 #[derive(Debug)]
 struct Newest {
     file: File,
     bytes: u64,
-    /// When it was made; where the file system does not know that, when it was opened.
+    /// The creation time, or the time of opening if the file system does not record creation times.
     made: SystemTime,
 }
 
@@ -56,15 +57,15 @@ fn file(directory: &Path, age: u32) -> PathBuf {
 }
 
 impl EventFiles {
-    /// Writes into a directory, which is made when it is needed.
+    /// Creates a writer for `directory`. The directory is created on the first write.
     pub fn new(directory: PathBuf) -> Self {
         Self { directory, newest: None }
     }
 
-    /// Adds a line.
+    /// Appends a line.
     ///
     /// # Errors
-    /// The line was not written, or not whole.
+    /// Returns an error if the line could not be written completely.
     pub fn add(&mut self, line: &str) -> io::Result<()> {
         let mut newest = self.newest.take().map_or_else(|| self.open(), Ok)?;
         if newest.is_complete() {
@@ -87,14 +88,14 @@ impl EventFiles {
                 fs::remove_file(path)?;
             }
         }
-        // it says who changed what
+        // Restrict access, because events record who changed the configuration.
         let mut options = OpenOptions::new();
         let mut file =
             options.create(true).append(true).mode(0o600).open(file(&self.directory, 0))?;
         let about = file.metadata()?;
         let (bytes, made) = (about.len(), about.created().unwrap_or_else(|_| SystemTime::now()));
         if bytes > 0 {
-            // the last line may have been cut off by a power loss
+            // A power loss may have truncated the last line.
             file.write_all(b"\n")?;
         }
         Ok(Newest { file, bytes, made })
@@ -111,10 +112,8 @@ impl EventFiles {
     }
 }
 
-/// Reads the newest events, at least so many if there are so many, the oldest first. Each is there once.
-///
-/// # Errors
-/// A file could not be read.
+/// Reads files, newest first, until `at_least` events are found. Returns the events oldest first
+/// and without duplicates.
 pub fn read(directory: &Path, at_least: usize) -> io::Result<Vec<Event>> {
     let mut events = Vec::new();
     for age in 0..FILES {
@@ -132,11 +131,10 @@ pub fn read(directory: &Path, at_least: usize) -> io::Result<Vec<Event>> {
     Ok(without_copies(events))
 }
 
-/// Returns the last events that are no routine, so many at most, the oldest first. It reads the files from their ends,
-/// and no further than it must, so it can be called many times a second.
+/// Returns up to `count` of the latest non-routine events, oldest first.
 ///
-/// # Errors
-/// A file could not be read.
+/// Reads only as much of the end of each file as necessary, so it can be called many times a
+/// second.
 pub fn last(directory: &Path, count: usize) -> io::Result<Vec<Told>> {
     let mut found: Vec<Told> = Vec::new();
     for age in 0..FILES {
@@ -151,22 +149,20 @@ pub fn last(directory: &Path, count: usize) -> io::Result<Vec<Told>> {
             let mut end = Vec::new();
             file.read_to_end(&mut end)?;
             let end = String::from_utf8_lossy(&end);
-            // a line that begins before the piece is no event
+            // A partial first line fails to parse and is skipped.
             let told = end.lines().filter_map(|line| Event::read(line)?.told());
             of_file = told.filter(|told| !told.is_routine).collect();
             size *= GROWTH;
         }
         found.splice(0..0, of_file);
     }
-    // nodes tell each other what they missed, so the lines that were read are not in the order of time
+    // Nodes exchange events that they missed, so the lines are not in chronological order.
     found.sort_by_key(|told| told.time);
     Ok(found.split_off(found.len().saturating_sub(count)))
 }
 
-/// Reads all events that contain one of some words, and not only the beginning of a longer one, the oldest first. Each is there once.
-///
-/// # Errors
-/// A file could not be read.
+/// Reads all events that contain one of `words`, oldest first and without duplicates. A match that
+/// is only the prefix of a longer word does not count.
 pub fn read_with(directory: &Path, words: &[&str]) -> io::Result<Vec<Event>> {
     let words: Vec<Finder<'_>> = words.iter().map(Finder::new).collect();
     let mut events = Vec::new();
@@ -191,8 +187,10 @@ fn without_copies(mut events: Vec<Event>) -> Vec<Event> {
     events
 }
 
-/// Adds the events of a file that contain a word, by their places in it. There are megabytes of others: memory for a
-/// piece is used again for the next one, and lines are looked for only around the word.
+/// Adds the events that contain `word` to `events`, keyed by their file offset.
+///
+/// Files are several megabytes long, so this reuses one buffer and only finds line boundaries
+/// around matches.
 fn add_with(
     file: &mut impl Read,
     word: &Finder<'_>,
@@ -212,7 +210,7 @@ fn add_with(
             let goes_on = |letter: &u8| letter.is_ascii_alphanumeric() || b"-_".contains(letter);
             let at = from + at;
             if rest.get(at + word.needle().len()).is_some_and(goes_on) {
-                // `web1` is not in `web10`
+                // `web1` must not match `web10`.
                 from = at + 1;
                 continue;
             }

@@ -1,67 +1,68 @@
-//! What happened in a cluster, as every node keeps it: a line of JSON an event.
+//! Cluster events, which every node stores as one line of JSON each.
 
 use model::{NodeId, WallTime};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-/// One event.
+/// A recorded cluster event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
-    /// The node that noted it.
+    /// The node that recorded the event.
     pub by: NodeId,
-    /// Grows with each event that this node notes, also over its restarts.
+    /// A sequence number that increases with each event that the node records, even across
+    /// restarts.
     pub number: u64,
-    /// All of it as JSON: these two, `time` in milliseconds, `kind` and what belongs to that, and `text`,
-    /// the sentence for people.
+    /// The complete event as JSON: `by`, `number`, `time` in milliseconds, `kind` with its specific
+    /// fields, and the human-readable `text`.
     pub line: String,
 }
 
-/// When a node went.
+/// The time and manner of a node's departure from the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Away {
-    /// In seconds since 1970.
+    /// The time of the departure, in seconds since the epoch.
     pub since: i64,
-    /// Whether it left in order; else it was lost.
+    /// `true` if the node left cleanly, `false` if it was lost.
     pub orderly: bool,
 }
 
-/// An operation that came to its end.
+/// A completed resource operation.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Operation {
-    /// The resource; instances may have numbers.
+    /// The resource ID, possibly with an instance number.
     pub resource: String,
     /// The node on which the operation ran.
     #[serde(default)]
     pub node: String,
-    /// `start`, `monitor` …
+    /// The action, such as `start` or `monitor`.
     pub action: String,
-    /// Milliseconds between repetitions; 0 = once.
+    /// The interval, or 0 for a non-recurring operation.
     pub interval_ms: u64,
-    /// Whether it did what was wanted.
+    /// `true` if the operation returned the expected result.
     pub expected: bool,
-    /// Milliseconds it took.
+    /// The execution time.
     pub exec_time_ms: u64,
 }
 
-/// What displays show of an event.
+/// The parts of an event that status displays show.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Told {
-    /// When it happened.
     pub time: WallTime,
-    /// What kind of event it is, like `operation`.
+    /// The kind of event, such as `operation`.
     pub kind: String,
-    /// The sentence for people.
+    /// The human-readable description.
     pub text: String,
-    /// Nobody looks for it later: a plan without an action, a check that found what it should.
+    /// `true` for uninteresting events, such as an empty plan or a monitor with the expected
+    /// result.
     pub is_routine: bool,
-    /// An operation ended otherwise than it should.
+    /// `true` if an operation returned an unexpected result.
     pub is_failure: bool,
-    /// What a plan does, as the sentence ends with it.
+    /// The actions of a plan, as listed at the end of `text`.
     pub actions: Vec<String>,
 }
 
 impl Event {
-    /// Makes an event of what happened.
+    /// Creates an event. The fields of `what` become fields of the JSON line.
     pub fn new(
         by: NodeId,
         number: u64,
@@ -80,9 +81,9 @@ impl Event {
         Self { by, number, line: Value::Object(fields).to_string() }
     }
 
-    /// Reads a line that was kept; none for one that is damaged.
+    /// Parses a stored line. Returns `None` if the line is corrupt.
     pub fn read(line: &str) -> Option<Self> {
-        /// Only this is taken out of the line: a node keeps tens of thousands.
+        /// The only fields that are parsed, because a node stores tens of thousands of events.
         #[derive(Deserialize)]
         struct Place {
             by: u32,
@@ -112,7 +113,8 @@ impl Event {
         self
     }
 
-    /// Returns the node that joined, left or was lost with this event, when that was, and how it went.
+    /// If this event is a membership change, returns the node's name, the time, and the departure
+    /// details (`None` for a join).
     pub fn comes_or_goes(&self) -> Option<(String, WallTime, Option<Away>)> {
         let is = |kind: &str| self.line.contains(kind);
         let (joined, lost) = (is(r#""kind":"joined""#), is(r#""kind":"lost""#));
@@ -126,13 +128,13 @@ impl Event {
         Some((value.get("node")?.as_str()?.to_owned(), time, away))
     }
 
-    /// Returns the operation that came to its end with this event.
+    /// Returns the completed operation, if this is an operation event.
     pub fn operation(&self) -> Option<Operation> {
         let is_one = self.line.contains(r#""kind":"operation""#);
         is_one.then(|| serde_json::from_str(&self.line).ok()).flatten()
     }
 
-    /// Returns what displays show of it.
+    /// Extracts the fields that status displays show.
     pub fn told(&self) -> Option<Told> {
         let value: Value = serde_json::from_str(&self.line).ok()?;
         let text = |name: &str| value.get(name).and_then(Value::as_str).map(str::to_owned);
@@ -164,17 +166,18 @@ fn is_routine(event: &Value) -> bool {
 }
 
 impl Told {
-    /// Returns the local time and the sentence.
+    /// Formats the event as its local time followed by its description.
     pub fn line(&self) -> String {
         format!("{}  {}", crate::clock::local(self.time.0), self.text)
     }
 
-    /// Tells whether it speaks of a resource or node, or of an instance of the resource.
+    /// Returns `true` if the description mentions the resource or node `id`, or an instance of that
+    /// resource.
     pub fn is_about(&self, id: &str) -> bool {
         is_about(&self.text, id)
     }
 
-    /// Returns the sentence with only those actions of a plan that concern some resources or nodes.
+    /// Returns the description, with a plan's actions reduced to those that mention one of `ids`.
     pub fn text_about(&self, ids: &[String]) -> String {
         let is_own = |action: &&String| ids.iter().any(|id| is_about(action, id));
         let own: Vec<&str> = self.actions.iter().filter(is_own).map(String::as_str).collect();
@@ -188,7 +191,7 @@ impl Told {
     }
 }
 
-/// Tells whether a sentence speaks of a resource or node, or of an instance of the resource.
+/// Returns `true` if `text` mentions the resource or node `id`, or an instance of that resource.
 pub fn is_about(text: &str, id: &str) -> bool {
     let is_end = |letter: char| letter.is_whitespace() || matches!(letter, ',' | ';' | '(' | ')');
     text.split(is_end)

@@ -1,6 +1,6 @@
-//! What exit statuses of tools and agents are called.
+//! The names and descriptions of the exit statuses of tools and agents.
 
-/// Number, name and meaning of each.
+/// The number, name and description of each exit status.
 pub const EXITS: [(i32, &str, &str); 45] = [
     (0, "CRM_EX_OK", "OK"),
     (1, "CRM_EX_ERROR", "Error occurred"),

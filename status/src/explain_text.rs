@@ -1,4 +1,4 @@
-//! Explanations of the scheduler in words.
+//! Formats the scheduler's explanations as text.
 
 use cib::Element;
 use model::{Score, WallTime};
@@ -10,8 +10,10 @@ use pengine::explain::{
 
 use crate::last_operation::state_under_way;
 
-/// Returns a resource's account, a line each; with the scores of one node only where `node` names one. `now` is given
-/// where the document is of this moment.
+/// Formats the explanation of a resource's placement.
+///
+/// If `node` is given, only that node's scores are shown. Pass `now` only if the CIB reflects the
+/// current state.
 pub fn lines(
     explanation: &Explanation,
     document: &Element,
@@ -96,7 +98,8 @@ fn account_line(account: &NodeAccount) -> String {
     line
 }
 
-/// Says why a node takes nothing: `is in standby`; none when it does.
+/// Returns the reason why a node cannot run resources, such as `is in standby`, or `None` if it
+/// can.
 pub fn why_unavailable(unavailable: &[Unavailable]) -> Option<String> {
     let parts: Vec<&str> = unavailable
         .iter()
@@ -116,7 +119,7 @@ fn signed(score: Score) -> String {
     if score > Score::ZERO { format!("+{score}") } else { score.to_string() }
 }
 
-/// Names the cause of a contribution, and the way to change it where there is one.
+/// Describes the cause of a score contribution, with the command that removes it if there is one.
 fn cause_and_remedy(one: &Cause) -> String {
     let text = cause(one);
     match one {
@@ -133,7 +136,7 @@ fn cause_and_remedy(one: &Cause) -> String {
     }
 }
 
-/// Names the cause of a contribution.
+/// Describes the cause of a score contribution.
 pub fn cause(cause: &Cause) -> String {
     match cause {
         Cause::Location { constraint, rule, until } => {
@@ -167,7 +170,7 @@ pub fn cause(cause: &Cause) -> String {
     }
 }
 
-/// Returns the resource that a cause has to do with.
+/// Returns the other resource involved in a colocation, group or container cause.
 pub(crate) fn partner(cause: &Cause) -> Option<&str> {
     match cause {
         Cause::Colocation { with, .. } | Cause::Group { with } | Cause::Container { with } => {
@@ -177,7 +180,8 @@ pub(crate) fn partner(cause: &Cause) -> Option<&str> {
     }
 }
 
-/// Returns the member of its group, or the bundle, without which a resource runs nowhere.
+/// Returns the group member or container that prevents this resource from running on every
+/// candidate node.
 fn needed(explanation: &Explanation) -> Option<&str> {
     let candidates = explanation.nodes.iter().filter(|account| account.score.is_some());
     let mut needed = candidates.map(|account| {
@@ -192,7 +196,8 @@ fn needed(explanation: &Explanation) -> Option<&str> {
     needed.all(|other| other == Some(first)).then_some(first)
 }
 
-/// Returns the resource whose place alone keeps this one from all other nodes: they can move together.
+/// Returns the resource whose placement is the only reason that this resource cannot leave `home`.
+/// The two could move together.
 fn held_by<'a>(explanation: &'a Explanation, home: &str) -> Option<&'a str> {
     let others = explanation.nodes.iter().filter(|account| account.node != home);
     let mut holders = others.filter(|account| account.unavailable.is_empty()).map(|account| {
@@ -226,7 +231,7 @@ fn chosen(explanation: &Explanation) -> Option<String> {
     })
 }
 
-/// Says why nothing is done with a resource, or why it runs nowhere.
+/// Describes why the cluster takes no action for a resource, or why the resource does not run.
 pub fn still(why: &Still, explanation: &Explanation) -> String {
     match why {
         Still::InPlace => "it is where it should be".to_owned(),
@@ -255,7 +260,7 @@ pub fn still(why: &Still, explanation: &Explanation) -> String {
     }
 }
 
-/// Puts the scheduler's shorthand for a reason into a sentence.
+/// Expands a short reason from the scheduler into a readable phrase.
 pub fn plain(reason: &str) -> String {
     let task_of = |rest: &str| {
         let (resource, task) = rest.rsplit_once(' ')?;
@@ -297,7 +302,7 @@ fn no_node(nodes: &[NodeAccount]) -> String {
     format!("no node can run it: {}", reasons.join("; "))
 }
 
-/// Says what is against a node.
+/// Describes why a node was not chosen.
 pub(crate) fn against(account: &NodeAccount) -> String {
     if let Some(why) = why_unavailable(&account.unavailable) {
         return why;
@@ -313,10 +318,10 @@ fn worst(account: &NodeAccount) -> Option<&Contribution> {
     account.contributions.iter().min_by_key(|contribution| contribution.score)
 }
 
-/// Says why an action is in the plan, in the scheduler's words where it has some, else by what the
-/// scores say; none when there is no more to say than that it is wanted.
+/// Returns the reason for a planned action, or `None` if there is no specific one. Uses the
+/// scheduler's reason if there is one, and otherwise derives a reason from the scores.
 pub fn because(action: &PlannedAction, explanation: &Explanation) -> Option<String> {
-    // that is what the scheduler says of everything it has no better word for
+    // "node availability" is the scheduler's fallback reason and carries no information.
     if let Some(reason) = action.reason.as_ref().filter(|reason| *reason != "node availability") {
         return Some(plain(reason));
     }
@@ -357,7 +362,7 @@ pub fn because(action: &PlannedAction, explanation: &Explanation) -> Option<Stri
     Some(format!("{target} has {}{why}, {current} has {score}", winner.score))
 }
 
-/// Says what a promotion score leads to.
+/// Describes a promotion score and its decisive contribution.
 fn because_of(promotion: &Promotion) -> String {
     let parts = &promotion.contributions;
     let decisive = if promotion.score < Score::ZERO {

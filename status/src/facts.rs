@@ -1,4 +1,5 @@
-//! What `crm_mon` shows beside nodes and resources: attributes, histories, tickets, bans.
+//! The data that `crm_mon` shows besides nodes and resources: attributes, operation histories,
+//! tickets and bans.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,17 +14,20 @@ use crate::clock;
 
 use crate::effective::{effective, effective_below};
 
-/// So much of what is waited for is said: a thousand resources that start at once would hide all else.
+/// The maximum number of "Waiting" warnings. Without a limit, many simultaneous starts would hide
+/// all other warnings.
 const WAITING_MAX: usize = 5;
 
-/// Reads the state off a document, as of now.
+/// Reads the cluster state from a CIB, evaluated at the current time.
 pub fn seen(cib: &Element) -> Seen {
     let (now, options) = clock::scheduler();
     Seen::of(cib, now, &options)
 }
 
-/// Adds what a running cluster knows of itself. Its configuration says in UTC when it was changed,
-/// so that all nodes hold the same text; people are shown local time, as for everything else.
+/// Adds the runtime information of a live cluster.
+///
+/// Also converts the time of the last CIB change to local time. The CIB stores it in UTC so that
+/// all nodes hold the same text.
 pub fn add_live(seen: &mut Seen, info: &LiveInfo) {
     seen.with_live(info);
     if let Some(at) = &mut seen.summary.last_change.at
@@ -35,8 +39,8 @@ pub fn add_live(seen: &mut Seen, info: &LiveInfo) {
     }
 }
 
-/// Returns the warnings of a running cluster: what keeps it from acting, who is away, then the rest. What
-/// happened has its time, and what lasts its beginning.
+/// Returns the warnings of a live cluster: first the conditions that block it, then absent nodes,
+/// then the rest. A warning includes the time of its event or the start of its condition, if known.
 pub fn warnings(info: &LiveInfo, status: &Status) -> Vec<String> {
     let with_time = |text: &String| match (info.noted.get(text), info.since.get(text)) {
         (Some(at), _) => format!("{text} ({})", crate::summary_text::time(*at)),
@@ -46,7 +50,7 @@ pub fn warnings(info: &LiveInfo, status: &Status) -> Vec<String> {
     let (urgent, others): (Vec<&String>, Vec<&String>) =
         info.warnings.iter().partition(|text| text.starts_with("UNSAFE"));
     let mut warnings: Vec<String> = urgent.into_iter().map(with_time).collect();
-    // it may be the reason that a warning gives
+    // Skip the obstacle if a warning already quotes it as its reason.
     let is_known = |text: &&String| info.warnings.iter().any(|known| known.contains(*text));
     warnings.extend(info.log.obstacle.iter().filter(|text| !is_known(text)).cloned());
     let (named, more) = info.waiting.split_at(info.waiting.len().min(WAITING_MAX));
@@ -63,13 +67,13 @@ pub fn warnings(info: &LiveInfo, status: &Status) -> Vec<String> {
     warnings
 }
 
-/// Returns the nodes that are lost and not fenced yet: nobody knows what runs on them.
+/// Returns the nodes that are lost and not yet fenced. The state of their resources is unknown.
 pub fn lost_nodes(status: &Status) -> BTreeSet<&str> {
     let lost = status.nodes.iter().filter(|node| node.unclean && !node.online);
     lost.map(|node| node.name.as_str()).collect()
 }
 
-/// Returns what is written about resources, by id.
+/// Returns the `description` attributes of all resources, keyed by ID.
 pub fn descriptions(cib: &Element) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     let mut rest: Vec<&Element> = cib.at(&["configuration", "resources"]).into_iter().collect();
@@ -82,8 +86,8 @@ pub fn descriptions(cib: &Element) -> BTreeMap<String, String> {
     found
 }
 
-/// Returns the nodes that a resource is active on, by name. A lost node counts while somebody waits
-/// for its fencing.
+/// Returns the sorted names of the nodes on which a resource is active. Includes lost nodes that
+/// are waiting to be fenced.
 pub fn active_nodes(cib: &Element, id: &str) -> Vec<String> {
     let mut found = BTreeSet::new();
     add_nodes(&seen(cib).status.resources, id, &mut found);
@@ -94,7 +98,7 @@ fn add_nodes(resources: &[ResourceStatus], id: &str, found: &mut BTreeSet<String
     for resource in resources {
         let is_meant = resource.configured_id() == id;
         match resource.kind {
-            // what makes a bundle is on the hosts of its containers
+            // A bundle is active on the nodes that host its containers.
             ResourceKind::Bundle { .. } if is_meant => {
                 found.extend(resource.children.iter().flat_map(|replica| replica.nodes.clone()));
             }
@@ -137,12 +141,12 @@ fn add_roles(
 pub struct Attribute<'a> {
     pub name: &'a str,
     pub value: &'a str,
-    /// What it would be with all hosts that its resource asks within reach.
+    /// For a ping attribute, the value that it has when all hosts are reachable.
     pub expected: Option<i64>,
 }
 
 impl Attribute<'_> {
-    /// What is to be said about it.
+    /// Returns a note about lost or degraded connectivity, or an empty string.
     pub fn remark(&self) -> String {
         let value = self.value.parse::<i64>().unwrap_or(0);
         match self.expected {
@@ -155,10 +159,10 @@ impl Attribute<'_> {
     }
 }
 
-/// Attributes that are the cluster's own bookkeeping.
+/// The name prefixes of internal attributes, which are not displayed.
 const HIDDEN: [&str; 5] = ["fail-count-", "last-failure-", "shutdown", "terminate", "standby"];
 
-/// Returns the attributes of a node that are worth showing, by name.
+/// Returns a node's attributes, sorted by name and without the internal ones.
 pub fn attributes<'a>(cib: &Element, node: &'a NodeStatus) -> Vec<Attribute<'a>> {
     let shown = node
         .attributes
@@ -169,7 +173,7 @@ pub fn attributes<'a>(cib: &Element, node: &'a NodeStatus) -> Vec<Attribute<'a>>
         .collect()
 }
 
-/// Returns what an attribute is when every host answers that its ping resource on the node asks.
+/// Returns the value that a ping resource on `node` gives `attribute` when all hosts respond.
 fn reachable(cib: &Element, node: &NodeStatus, attribute: &str) -> Option<i64> {
     let parameter =
         |primitive: &Element, name: &str| effective(cib, primitive, "instance_attributes", name);
@@ -187,23 +191,23 @@ fn reachable(cib: &Element, node: &NodeStatus, attribute: &str) -> Option<i64> {
     Some(i64::try_from(hosts).unwrap_or(i64::MAX).saturating_mul(multiplier))
 }
 
-/// Which histories are shown.
+/// A filter for operation histories.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Histories<'a> {
-    /// On which node, and of which resource.
+    /// The node and resource to include.
     pub scope: Scope<'a>,
-    /// Only of what failed, and no operations.
+    /// If `true`, includes only resources with a fail count, and omits their operations.
     pub failed_only: bool,
 }
 
-/// What ran on a node.
+/// The operation histories of the resources on one node.
 #[derive(Debug)]
 pub struct NodeHistory<'a> {
     pub name: String,
     pub resources: Vec<ResourceHistory<'a>>,
 }
 
-/// What was done with a resource on a node.
+/// The operation history of one resource on one node.
 #[derive(Debug)]
 pub struct ResourceHistory<'a> {
     pub id: String,
@@ -214,20 +218,20 @@ pub struct ResourceHistory<'a> {
     pub operations: Vec<&'a Element>,
 }
 
-/// Tells whether an operation only found out that there was nothing.
+/// Returns `true` if `operation` is a probe that found the resource stopped.
 fn is_idle_probe(operation: &Element) -> bool {
     operation.get("operation") == Some("monitor")
         && matches!(operation.get("interval"), None | Some("0"))
         && operation.get("rc-code") == Some("7")
 }
 
-/// What histories are looked up in: there are as many of them as resources, and more.
+/// An index for looking up the resource of each history. It avoids a linear search per history.
 struct Known<'a> {
     cib: &'a Element,
     status: &'a Status,
-    /// Resources that hold no others, by the names that histories may have.
+    /// The leaf resources, keyed by each name that their history may use.
     by_history: BTreeMap<&'a str, &'a ResourceStatus>,
-    /// The document's resources with what each lies in.
+    /// The configured resources and their parents, keyed by ID.
     configured: BTreeMap<&'a str, (&'a Element, Option<&'a Element>)>,
 }
 
@@ -262,7 +266,7 @@ impl<'a> Known<'a> {
         }
     }
 
-    /// Returns how many failures make a resource leave a node.
+    /// Returns the `migration-threshold` of a resource.
     fn threshold(&self, id: &str) -> i64 {
         let instance = || {
             let (base, number) = id.rsplit_once(':')?;
@@ -281,7 +285,7 @@ impl<'a> Known<'a> {
     }
 }
 
-/// Returns what an operation did: what monitors once, before anything is known, is a probe.
+/// Returns the name of an operation. A non-recurring monitor is called `probe`.
 pub fn task(operation: &Element) -> &str {
     match operation.get("operation").unwrap_or_default() {
         "monitor" if matches!(operation.get("interval"), None | Some("0")) => "probe",
@@ -289,7 +293,7 @@ pub fn task(operation: &Element) -> &str {
     }
 }
 
-/// Returns the histories of the nodes that are here; none when none of them has a history.
+/// Returns the histories of the online nodes, or `None` if no selected node is online.
 pub fn histories<'a>(
     cib: &'a Element,
     status: &Status,
@@ -322,8 +326,7 @@ pub fn histories<'a>(
     any.then_some(all)
 }
 
-/// Returns the place of an operation among those of its resource on a node; what is under way has no call yet and is the
-/// last.
+/// Returns the call ID for sorting. A pending operation has no call ID and sorts last.
 pub fn call_number(operation: &Element) -> i64 {
     let call = operation.get("call-id").and_then(|text| text.parse().ok());
     call.filter(|call| *call >= 0).unwrap_or(i64::MAX)
@@ -358,7 +361,7 @@ fn resource_history<'a>(
         id: known.map_or(id, |resource| resource.name.as_str()).to_owned(),
         orphaned: known.is_none(),
         threshold: threshold.to_string(),
-        // monitoring reads it as a number
+        // Monitoring tools parse the count as a number, so do not print `INFINITY`.
         fail_count: count.map(|count| Score::new(count.count).value().to_string()),
         last_failure: count.and_then(|count| count.last_failure),
         operations: if failed_only { Vec::new() } else { operations },
@@ -401,7 +404,7 @@ mod tests {
             cib::parse(&text).unwrap()
         };
         assert_eq!(active_nodes(&cib(false), "G"), ["n2"]);
-        // it may still run there, until it is fenced
+        // The resource may still run on the lost node until that node is fenced.
         assert_eq!(active_nodes(&cib(true), "A"), ["n2", "n3"]);
     }
 }

@@ -1,4 +1,4 @@
-//! What failed: operations with another result than wanted, and how often.
+//! Failed operations and fail counts.
 
 use std::collections::BTreeMap;
 
@@ -8,32 +8,29 @@ use serde::Serialize;
 /// One operation that failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FailedAction {
-    /// The resource.
     pub resource: String,
-    /// The operation.
     pub operation: String,
-    /// Its interval in milliseconds.
     pub interval_ms: u64,
-    /// The node.
     pub node: String,
-    /// What the agent returned.
+    /// The exit code of the agent.
     pub result: i32,
-    /// How the execution went.
+    /// The execution status (`op-status`).
     pub status: i32,
-    /// Why, in the agent's words.
+    /// The exit reason reported by the agent.
     pub reason: String,
-    /// Which call it was.
+    /// The call ID.
     pub call: i64,
-    /// When, in seconds since 1970.
+    /// The time of the failure, in seconds since the epoch.
     pub at: Option<i64>,
-    /// How long it waited, in milliseconds.
+    /// The time spent in the queue.
     pub queued_ms: u64,
-    /// How long it took, in milliseconds.
+    /// The execution time.
     pub took_ms: u64,
 }
 
 impl FailedAction {
-    /// Takes what the scheduler found; the operation is what its key says.
+    /// Converts a failed operation reported by the scheduler. The resource name is taken from the
+    /// operation key.
     pub fn of(failed: &pengine::status::FailedOperation) -> Self {
         let key = failed.key.rsplit_once('_').map_or("", |(key, _interval)| key);
         let resource = key.strip_suffix(&failed.task).and_then(|name| name.strip_suffix('_'));
@@ -57,24 +54,21 @@ fn states(cib: &Element) -> impl Iterator<Item = &Element> {
     cib.child("status").into_iter().flat_map(|status| status.children_named("node_state"))
 }
 
-/// How often an operation failed on a node.
+/// The fail count of an operation on a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FailCount {
-    /// The node.
     pub node: String,
-    /// The resource.
     pub resource: String,
-    /// The operation; empty where a document does not say.
+    /// The operation, or an empty string if the attribute name does not include one.
     pub operation: String,
-    /// Its interval in milliseconds.
     pub interval_ms: u64,
-    /// How often; none is infinitely often.
+    /// The number of failures. `None` means `INFINITY`.
     pub count: Option<u64>,
-    /// When last, in seconds since 1970.
+    /// The time of the last failure, in seconds since the epoch.
     pub last: Option<i64>,
 }
 
-/// Reads fail counts: attributes `fail-count-RESOURCE#OPERATION_INTERVAL`.
+/// Reads the fail counts from the node attributes named `fail-count-RESOURCE#OPERATION_INTERVAL`.
 pub fn fail_counts(cib: &Element) -> Vec<FailCount> {
     let mut counts = Vec::new();
     for state in states(cib) {

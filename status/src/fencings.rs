@@ -1,53 +1,52 @@
-//! The history of fencings, as the displays show it.
+//! Formats the fencing history.
 
 use cib::Element;
 use serde::{Deserialize, Serialize};
 
 use crate::summary_text::time;
 
-/// How a fencing stands.
+/// The state of a fencing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
-    /// It is under way, or waits for an operator.
+    /// The fencing is in progress or waits for an operator.
     #[default]
     Pending,
-    /// It is confirmed.
+    /// The fencing was confirmed.
     Done,
-    /// It came to nothing.
     Failed,
 }
 
-/// A fencing.
+/// An entry in the fencing history.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fencing {
-    /// The node's name.
+    /// The name of the node to fence.
     pub target: String,
     /// `reboot`, `off` or `on`.
     pub action: String,
-    /// The daemon or program that asked.
+    /// The daemon or program that requested the fencing.
     pub client: String,
-    /// The node that coordinated it.
+    /// The node that coordinated the fencing.
     pub origin: String,
-    /// The node that used the device.
+    /// The node that ran the fence agent.
     pub delegate: Option<String>,
-    /// The devices that acted.
+    /// The fence devices that were used.
     pub devices: Vec<String>,
-    /// How it stands.
     pub outcome: Outcome,
-    /// What confirms it, or why it failed or waits.
+    /// The evidence of success, or the reason why the fencing failed or is waiting.
     pub reason: String,
-    /// When it began, in seconds since 1970.
+    /// The start time, in seconds since the epoch.
     pub began: i64,
-    /// When it ended.
+    /// The end time, in seconds since the epoch.
     pub ended: Option<i64>,
-    /// The node was met again in the same boot: it was never off, whoever confirmed that.
+    /// `true` if the node reappeared without having rebooted, which proves that the confirmation
+    /// was wrong.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refuted: bool,
 }
 
 impl Fencing {
-    /// Says it in a line.
+    /// Formats the fencing as one line.
     pub fn line(&self) -> String {
         let (how, when) = match self.outcome {
             Outcome::Pending => ("pending", "started"),
@@ -72,7 +71,7 @@ impl Fencing {
         )
     }
 
-    /// Says what is wrong with it when it was refuted.
+    /// Returns the note shown for a fencing whose confirmation proved wrong.
     fn refutation(&self) -> String {
         format!("wrong: {} was never off, it is back without a reboot", self.target)
     }
@@ -85,8 +84,8 @@ fn newest_first(all: &[Fencing]) -> Vec<&Fencing> {
     sorted
 }
 
-/// Returns those that stand so, the newest first. Of failures of the same kind the last one is
-/// enough, and none is there where a later try went well.
+/// Returns the fencings with the given outcome, newest first. A failure is omitted if a later
+/// fencing with the same target and action has finished.
 pub fn shown(all: &[Fencing], outcome: Outcome) -> Vec<&Fencing> {
     let mut seen: Vec<(&str, &str)> = Vec::new();
     let mut found = Vec::new();

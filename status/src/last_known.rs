@@ -1,7 +1,8 @@
-//! What a node that is cut off last knew of the others: their resources may run on, or elsewhere.
+//! Shows the last known state of resources on nodes that this partition cannot reach.
 //!
-//! With fencing the scheduler calls such nodes unclean, and what they ran is shown there. Without it they are taken
-//! for off, and what another side of the cluster runs would be called stopped.
+//! With fencing enabled, the scheduler marks such nodes as unclean and keeps showing their
+//! resources. Without fencing it assumes that the nodes are down, so resources that run in another
+//! partition would appear as stopped.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +12,8 @@ use pengine::status::Status;
 
 use crate::summary::property;
 
-/// Shows resources of lost nodes as those of unclean ones, where this partition has no quorum and lets things be.
+/// Shows the resources of lost nodes as if those nodes were unclean. Does nothing if the partition
+/// has quorum, fencing is enabled, or `no-quorum-policy` is `ignore`.
 pub fn add(status: &mut Status, cib: &Element, now: WallTime, options: &pengine::Options) {
     let takes_over = property(cib, "no-quorum-policy") == Some("ignore");
     if status.quorate || status.fencing || takes_over {
@@ -26,7 +28,8 @@ pub fn add(status: &mut Status, cib: &Element, now: WallTime, options: &pengine:
     status.resources = known.resources;
 }
 
-/// Returns the document of a cluster with fencing, which is enabled where nothing says otherwise.
+/// Returns a copy of the CIB with fencing enabled. Each resource that runs on only one node keeps
+/// only its most recent history.
 fn with_fencing(cib: &Element) -> Element {
     let mut document = cib.clone();
     if let Some(properties) = document.at_mut(&["configuration", "crm_config"]) {
@@ -49,8 +52,8 @@ fn with_fencing(cib: &Element) -> Element {
     document
 }
 
-/// Returns where each resource that can be on one node only was started or stopped last, and when: nodes that were
-/// lost one after another may all have had it.
+/// Returns the time and node of the last start or stop of each resource that can run on only one
+/// node. Such a resource may appear active on several nodes that were lost one after another.
 fn last_places(cib: &Element) -> BTreeMap<&str, (i64, String)> {
     let resources = cib.at(&["configuration", "resources"]).into_iter();
     let several = resources
@@ -87,7 +90,8 @@ mod tests {
     use crate::scope::Scope;
     use crate::status_text::all_resource_lines;
 
-    /// A node that is alone; `web` was started on two others, later on the second, and a clone on both.
+    /// Returns the status seen by an isolated node. `web` was started on two other nodes, most
+    /// recently on the second, and a clone was started on both.
     fn shown(properties: &str, quorum: u8) -> (Status, String) {
         let state = |id: u32, attributes: &str, at: u32| {
             let history = |name: &str, operation: &str| {

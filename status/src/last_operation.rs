@@ -1,4 +1,4 @@
-//! What a resource did last on a node, in words: the operation that failed there, or the one under way.
+//! Describes the failed or pending operation of a resource on a node.
 
 use cib::Element;
 use model::{Interval, WallTime};
@@ -9,15 +9,16 @@ use crate::past_text::limit_ms;
 use crate::status_text::pending_state;
 use crate::summary_text::time;
 
-/// How an operation failed.
+/// A failed operation and its reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Failure {
     operation: String,
-    /// What the agent said, else what its result means.
+    /// The agent's exit reason, or else a description of the result.
     words: String,
 }
 
-/// Returns the operations that a node remembers of a resource; an instance may have its name without the number.
+/// Returns the recorded operations of a resource on a node. The history of a clone instance may
+/// omit the instance number.
 fn operations<'a>(
     document: &'a Element,
     id: &'a str,
@@ -48,8 +49,9 @@ fn failure(document: &Element, id: &str, node: &str) -> Option<Failure> {
     Some(Failure { operation: last.get("operation")?.to_owned(), words })
 }
 
-/// Says how a resource failed on some nodes: `its start failed on ser1 and ser2 (the disk is full)`; none where no
-/// node remembers it.
+/// Describes a resource's failures on `nodes`, such as
+/// `its start failed on ser1 and ser2 (the disk is full)`. Returns `None` if no failure is
+/// recorded.
 pub(crate) fn how_it_failed<'a>(
     document: &Element,
     id: &str,
@@ -70,7 +72,7 @@ pub(crate) fn how_it_failed<'a>(
     (!told.is_empty()).then(|| told.join(", and "))
 }
 
-/// Joins names as people do: `a, b and c`.
+/// Joins names in the form `a, b and c`.
 pub(crate) fn enumerated(names: &[&str]) -> String {
     match names {
         [] => String::new(),
@@ -79,7 +81,8 @@ pub(crate) fn enumerated(names: &[&str]) -> String {
     }
 }
 
-/// Returns the operation that changes a resource on one of these nodes at present.
+/// Returns the pending operation that changes a resource's state on one of `nodes`, together with
+/// that node.
 fn change<'a>(
     document: &'a Element,
     id: &'a str,
@@ -93,7 +96,8 @@ fn change<'a>(
         .find_map(|node| Some((node.as_str(), operations(document, id, node).find(is_change)?)))
 }
 
-/// Says what is being done with a resource on one of these nodes: `is being started on ser1 since …`.
+/// Describes a resource's pending operation on one of `nodes`, such as
+/// `is being started on ser1 since …`.
 pub(crate) fn under_way(document: &Element, id: &str, nodes: &[String]) -> Option<String> {
     let (node, operation) = change(document, id, nodes)?;
     let doing = doing(operation.get("operation")?)?;
@@ -101,8 +105,9 @@ pub(crate) fn under_way(document: &Element, id: &str, nodes: &[String]) -> Optio
     Some(format!("is being {doing} on {node}{}", since.unwrap_or_default()))
 }
 
-/// Says the same as the state of the resource, and how long that may last: `starting on ser1 since 03:14:07, for 15s
-/// more at most`. Without `now` the document is not of this moment, and the end is unknown.
+/// Describes a pending operation as a resource state, such as
+/// `starting on ser1 since 03:14:07, for 15s more at most`. The remaining time is omitted if `now`
+/// is `None`.
 pub(crate) fn state_under_way(
     document: &Element,
     id: &str,

@@ -2,7 +2,7 @@
 
 use pengine::status::{NodeKind, NodeStatus, ResourceStatus, Status};
 
-/// The number of resources that a warning names.
+/// The maximum number of resources that a warning names.
 const NAMED_MAX: usize = 5;
 
 /// Returns a warning for each stopped node that left resources running.
@@ -26,7 +26,7 @@ pub fn before_stop(status: &Status, node: &str) -> Option<String> {
     let mut left = Vec::new();
     while let Some(resource) = open.pop() {
         open.extend(resource.children.iter().rev());
-        // a blocked resource delays the stop instead
+        // A blocked resource delays the shutdown instead of being left running.
         let stays = resource.maintenance || (!resource.managed && !resource.blocked);
         let is_service = resource.children.is_empty() && !resource.agent.starts_with("stonith:");
         if stays && is_service && resource.nodes.iter().any(|name| name == node) {

@@ -1,5 +1,5 @@
-//! The state of a cluster as one value ([`seen`]), and every way to show it: as text, XML, HTML, and in the
-//! words of corosync's tools.
+//! The state of a cluster as one value ([`seen`]), and its output formats: text, XML, HTML and
+//! those of corosync's tools.
 
 mod brief_text;
 pub mod clock;

@@ -1,7 +1,7 @@
-//! What is known of a running cluster beside its document, as one node sees it.
+//! Runtime information about a cluster that is not in the CIB, as seen by one node.
 //!
-//! The node daemon makes it, the tools' socket carries it as JSON, and status displays render it. A
-//! field can change while the configuration stays the same.
+//! The node daemon sends it to the tools as JSON, and status displays render it. It can change
+//! while the CIB stays the same.
 
 use std::collections::BTreeMap;
 
@@ -12,52 +12,54 @@ use crate::events::Away;
 use crate::fencings::Fencing;
 use crate::problem::Problem;
 
-/// One node's sight of the cluster.
+/// The runtime state of the cluster, as seen by one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveInfo {
     /// `cluster_name` of corosync.conf.
     pub cluster_name: String,
-    /// The name of the node that answers.
+    /// The name of the reporting node.
     pub local_node: String,
-    /// Its number.
+    /// The ID of the reporting node.
     pub local_id: u32,
     /// The program's version.
     pub version: String,
-    /// The number of the view, which tools call the ring id's sequence.
+    /// The membership view number, which tools show as the sequence part of the ring ID.
     pub view: u64,
-    /// Whether the view holds a quorum.
+    /// `true` if this partition has quorum.
     pub quorate: bool,
-    /// Who decides: the DC, or the coordinator of a partition without quorum.
+    /// The DC, or the coordinator if this partition has no quorum.
     pub dc: Option<String>,
-    /// Whether that one has the log behind it.
+    /// `true` if the node in `dc` leads the replicated log.
     pub dc_has_log: bool,
-    /// All nodes of corosync.conf, by number.
+    /// All nodes in `corosync.conf`, sorted by ID.
     pub nodes: Vec<LiveNode>,
-    /// The state of the replicated log here.
+    /// The state of the replicated log on this node.
     pub log: LiveLog,
-    /// Whether a transition is in progress (only the DC knows; else false).
+    /// `true` if a transition is in progress. Always `false` on nodes other than the DC.
     pub busy: bool,
-    /// What the controller waits for, a sentence each.
+    /// The conditions that the controller is waiting for, one sentence each.
     pub waiting: Vec<String>,
-    /// What should not stay as it is, a sentence each: UNSAFE operation, differing authkeys, own
-    /// pauses, a log that has ended, an executor that is away.
+    /// Problems that need attention, one sentence each. Examples are unsafe operation, mismatched
+    /// authkeys and a disconnected executor.
     pub warnings: Vec<String>,
     /// The problems that the members of this partition report.
     #[serde(default)]
     pub problems: Vec<Problem>,
-    /// When what those warnings tell of happened that tell of an event, in seconds since 1970.
+    /// The time of each warning about an event, in seconds since the epoch, keyed by the warning's
+    /// text.
     #[serde(default)]
     pub noted: BTreeMap<String, i64>,
-    /// Since when those warnings hold that tell of a state, in seconds since 1970.
+    /// The start time of each warning about an ongoing condition, in seconds since the epoch, keyed
+    /// by the warning's text.
     #[serde(default)]
     pub since: BTreeMap<String, i64>,
-    /// The fencings that are remembered, the oldest first.
+    /// The fencing history, oldest first.
     #[serde(default)]
     pub fencings: Vec<Fencing>,
-    /// Whether this node's executor is connected.
+    /// `true` if this node's executor is connected.
     #[serde(rename = "hands_connected")]
     pub executor_connected: bool,
-    /// Whether this node is leaving.
+    /// `true` if this node is leaving the cluster.
     pub leaving: bool,
     /// Links, votes and quorum, as the heartbeat thread sees them.
     pub membership: GroupStatus,
@@ -66,18 +68,16 @@ pub struct LiveInfo {
 /// One node of corosync.conf.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveNode {
-    /// Its number.
     pub id: u32,
-    /// Its name.
     pub name: String,
-    /// Whether it is in the view.
+    /// `true` if the node is in the current membership view.
     pub member: bool,
-    /// Its addresses, by link.
+    /// The node's addresses, one per link.
     pub addresses: Vec<String>,
-    /// When it went, where it is away and somebody noted that.
+    /// The node's departure, if the node is absent and its departure was recorded.
     #[serde(default)]
     pub away: Option<Away>,
-    /// Whether the pcsd of a node that is away answers; none where nobody has tried.
+    /// For an absent node, `true` if its pcsd responds. `None` if that has not been checked.
     #[serde(default)]
     pub pcsd: Option<bool>,
 }
@@ -85,14 +85,14 @@ pub struct LiveNode {
 /// The replicated log, as one node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveLog {
-    /// Who leads it.
+    /// The name of the raft leader.
     pub leader: Option<String>,
     /// The raft term.
     pub term: u64,
-    /// The lineage's generation.
+    /// The generation of the log, which increases when the voters are changed by force.
     pub generation: u64,
-    /// Who votes.
+    /// The names of the raft voters.
     pub voters: Vec<String>,
-    /// Why nothing can be committed, if so.
+    /// The reason why no entry can be committed, if any.
     pub obstacle: Option<String>,
 }

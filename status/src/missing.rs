@@ -1,4 +1,5 @@
-//! Nodes that are not here: since when, what can be seen of them, and what waits for them.
+//! Warnings about absent nodes: when they left, whether they are reachable, and which resources
+//! wait for their fencing.
 
 use model::group::{ContactState, NodeStatus as Heard};
 use pengine::status::Status;
@@ -7,17 +8,18 @@ use crate::fencings::{self, Outcome};
 use crate::live::{LiveInfo, LiveNode};
 use crate::summary_text::time;
 
-/// So many resources are named.
+/// The maximum number of resources that a warning names.
 const NAMED_MAX: usize = 5;
 
-/// The fence device may say that a node is off before the others miss it.
+/// The time by which a fencing may precede the moment at which the cluster notices that the node is
+/// gone.
 const NOTICED_SECS: i64 = 15;
 
-/// Says of each configured node that is away what is known of it; nodes of which the same is to be said
-/// share a line.
+/// Returns a warning for each configured node that is absent. Nodes with the same warning share a
+/// line.
 pub(crate) fn lines(info: &LiveInfo, status: &Status) -> Vec<String> {
     if info.membership.quorum.removed {
-        // to a node that was removed all others look lost
+        // A node that was removed from the cluster sees all other nodes as lost.
         return Vec::new();
     }
     let mut told: Vec<(Vec<&str>, Vec<&str>, String)> = Vec::new();
@@ -55,7 +57,7 @@ fn gone(node: &LiveNode) -> String {
     }
 }
 
-/// Tells whether the fencing of a node has failed since it is away.
+/// Returns `true` if a fencing of the node has failed since the node left.
 fn is_not_fenced(name: &str, info: &LiveInfo) -> bool {
     let away = info.nodes.iter().find(|node| node.name == name).and_then(|node| node.away);
     let since = away.map_or(0, |away| away.since.saturating_sub(NOTICED_SECS));
@@ -63,7 +65,7 @@ fn is_not_fenced(name: &str, info: &LiveInfo) -> bool {
     failed.iter().any(|one| one.target == name && one.began >= since)
 }
 
-/// Says so where the last fencing of a node has left it without power, and nothing is heard of it since.
+/// Returns a message if the node's last fencing powered it off and the node has been silent since.
 fn switched_off(node: &LiveNode, info: &LiveInfo) -> Option<String> {
     let done = info.fencings.iter().filter(|one| one.outcome == Outcome::Done);
     let last = done.filter(|one| one.target == node.name).max_by_key(|one| one.ended)?;
@@ -80,7 +82,7 @@ fn switched_off(node: &LiveNode, info: &LiveInfo) -> Option<String> {
     })
 }
 
-/// Says what arrives from a node, with what that means.
+/// Describes whether the node's packets arrive, and the likely cause.
 fn seen(node: &LiveNode, heard: Option<&Heard>) -> &'static str {
     let contact = heard.map_or(ContactState::Silent, |heard| heard.contact);
     let start = "; 'pcs cluster start' there brings it back";
@@ -103,7 +105,8 @@ fn seen(node: &LiveNode, heard: Option<&Heard>) -> &'static str {
     }
 }
 
-/// Returns what may still run on a lost node, and starts nowhere else before that is fenced.
+/// Returns the resources that may still run on a lost node and cannot start elsewhere until it is
+/// fenced.
 fn waiting<'a>(name: &str, status: &'a Status) -> Vec<&'a str> {
     let lost = status.nodes.iter().find(|node| node.name == name && node.unclean && !node.online);
     let running = lost.filter(|_| status.fencing).into_iter().flat_map(|node| &node.running);

@@ -11,7 +11,7 @@ use pengine::status::{NodeStatus, Status};
 use crate::facts;
 use crate::monitor_text::{self, Part, Wanted};
 
-/// How states are coloured.
+/// The default style sheet.
 const STYLE: &str = "\
 .bold { font-weight: bold }
 .online { color: green }
@@ -27,20 +27,19 @@ const STYLE: &str = "\
 .rsc-ok { color: green }
 .warning { color: red; font-weight: bold }";
 
-/// What is said around the state.
+/// The options for the HTML page.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Frame<'a> {
-    /// The page's name.
     pub title: Option<&'a str>,
-    /// Where the style sheet is.
+    /// The URL of an additional style sheet.
     pub stylesheet: Option<&'a str>,
-    /// Whether a web server is told what comes.
+    /// `true` to prepend a CGI `Content-Type` header.
     pub header: bool,
-    /// After how many seconds it is worth looking again.
+    /// The automatic reload interval in seconds.
     pub refresh: Option<u64>,
 }
 
-/// A piece of a page.
+/// An HTML text node or element.
 enum Piece {
     Text(String),
     Tag { name: &'static str, class: &'static str, parts: Vec<Piece> },
@@ -61,7 +60,7 @@ fn span(class: &'static str, text: impl Into<String>) -> Piece {
 }
 
 impl Piece {
-    /// Tells whether lines are broken around it.
+    /// Returns `true` for a block element, which is written on separate lines.
     fn is_block(&self) -> bool {
         matches!(self, Tag { name, .. } if *name != "span")
     }
@@ -95,7 +94,7 @@ fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
-/// Returns the page.
+/// Renders the cluster state as an HTML page.
 pub fn page(cib: &Element, seen: &Seen, wanted: &Wanted, frame: Frame<'_>) -> String {
     let mut out = String::new();
     if frame.header {
@@ -110,7 +109,7 @@ pub fn page(cib: &Element, seen: &Seen, wanted: &Wanted, frame: Frame<'_>) -> St
         let _infallible = writeln!(out, "<meta http-equiv=\"refresh\" content=\"{seconds}\">");
     }
     let _infallible = writeln!(out, "<style>{STYLE}</style>");
-    // it comes later, so that it wins
+    // The custom style sheet comes last, so that it overrides the default one.
     if let Some(place) = frame.stylesheet {
         let place = escaped(place).replace('"', "&quot;");
         let _infallible = writeln!(out, "<link rel=\"stylesheet\" href=\"{place}\">");
@@ -127,7 +126,7 @@ pub fn page(cib: &Element, seen: &Seen, wanted: &Wanted, frame: Frame<'_>) -> St
 fn sections(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<Piece> {
     let mut pieces = Vec::new();
     let mut add = |title: &str, items: Vec<Piece>| {
-        // of histories it is said even that there are none
+        // History sections are shown even if they are empty.
         if !items.is_empty() || monitor_text::HISTORIES.contains(&title) {
             pieces.push(said("h2", title.trim_end_matches(':')));
             pieces.push(tag("ul", items));
@@ -158,7 +157,8 @@ fn sections(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<Piece> {
     pieces
 }
 
-/// A line of the summary; none for the banner of maintenance, which has its place among the options.
+/// Converts a line of the summary to HTML. Returns `None` for the maintenance banner, which is
+/// shown with the options instead.
 fn summary(line: &str) -> Option<Piece> {
     let line = line.strip_prefix("* ")?;
     let labels = ["Stack: ", "Current DC: ", "Last updated: ", "Last change: "];
@@ -178,7 +178,7 @@ fn summary(line: &str) -> Option<Piece> {
         }
         return Some(tag("li", parts));
     }
-    // what is counted in capitals stands out
+    // Show the words `DISABLED` and `BLOCKED` in bold.
     let mut parts = Vec::new();
     let mut rest = line;
     for word in ["DISABLED", "BLOCKED"] {
@@ -191,7 +191,7 @@ fn summary(line: &str) -> Option<Piece> {
     Some(tag("li", parts))
 }
 
-/// The headings of resources and histories.
+/// Returns the heading text if the line introduces a resource or a history.
 fn heading(text: &str) -> Option<String> {
     match text.strip_prefix("Node: ") {
         Some(node) => Some(node.to_owned()),
@@ -199,7 +199,8 @@ fn heading(text: &str) -> Option<String> {
     }
 }
 
-/// Makes lists of lines: what stands further in belongs to the line before it, which is its heading.
+/// Converts indented lines to nested lists. A line becomes the heading of the more deeply indented
+/// lines after it.
 fn tree<S: AsRef<str>>(lines: &[S], heading: &impl Fn(&str) -> Option<String>) -> Vec<Piece> {
     let depth = |line: &str| line.len() - line.trim_start().len();
     let mut items = Vec::new();
@@ -232,8 +233,8 @@ fn item(text: &str) -> Piece {
     }
 }
 
-/// Tells how a primitive fares, by the words of its line: `NAME (AGENT): STATE …`; none for what is no
-/// primitive's line.
+/// Returns the CSS class for a primitive's line, which has the form `NAME (AGENT): STATE …`.
+/// Returns `None` for other lines.
 fn mood(line: &str) -> Option<&'static str> {
     let (_, state) = line.split_once("):\t ")?;
     let state = state.strip_prefix("ORPHANED ").unwrap_or(state);
@@ -251,7 +252,8 @@ fn mood(line: &str) -> Option<&'static str> {
     })
 }
 
-/// The nodes one by one; `lines` are those of the text, of which the ones about resources are taken.
+/// Renders the node list. The resources of each node are taken from `lines`, the text output of the
+/// same section.
 fn nodes(status: &Status, lines: &[String], wanted: &Wanted) -> Vec<Piece> {
     let shown = |node: &&NodeStatus| wanted.scope().has_node(&node.name);
     if !wanted.by_node {
@@ -271,7 +273,7 @@ fn nodes(status: &Status, lines: &[String], wanted: &Wanted) -> Vec<Piece> {
         let below: Vec<&String> = below.collect();
         let mut parts = vec![said("span", "Status:")];
         parts.extend(state(node, wanted.detail));
-        // a heading without anything below it is none
+        // Omit a heading that has no entries.
         if below.len() > 1 {
             parts.extend(tree(&below, &heading));
         }
@@ -281,7 +283,7 @@ fn nodes(status: &Status, lines: &[String], wanted: &Wanted) -> Vec<Piece> {
     items
 }
 
-/// What is to be said of a node's state.
+/// Renders the state of a node.
 fn state(node: &NodeStatus, detail: bool) -> Vec<Piece> {
     let mut parts = vec![if node.unclean {
         let how = if node.online { "online" } else { "offline" };

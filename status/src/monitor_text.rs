@@ -16,7 +16,7 @@ use crate::summary_text;
 
 use crate::facts::{self as facts, Histories};
 
-/// What can be shown.
+/// A section of the `crm_mon` output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
     Stack,
@@ -42,7 +42,7 @@ pub enum Part {
 pub const SUMMARY: [Part; 5] =
     [Part::Stack, Part::Dc, Part::Times, Part::Counts, Part::Maintenance];
 
-/// What is shown, and how.
+/// The options that select and format the output.
 #[derive(Clone, Debug, Default)]
 pub struct Wanted {
     pub parts: BTreeSet<Part>,
@@ -52,14 +52,14 @@ pub struct Wanted {
     pub detail: bool,
     pub brief: bool,
     pub node: Option<String>,
-    /// Only these resources; none named: all.
+    /// The resources to show. If the list is empty, all resources are shown.
     pub resources: Vec<String>,
     pub ban_prefix: String,
-    /// What people wrote about resources, where that is to be shown.
+    /// The resource descriptions by ID, or `None` to hide them.
     pub descriptions: Option<BTreeMap<String, String>>,
 }
 
-/// What is shown unless something else is asked for.
+/// The sections that are shown by default.
 pub const USUAL: [Part; 10] = [
     Part::Stack,
     Part::Dc,
@@ -74,7 +74,7 @@ pub const USUAL: [Part; 10] = [
 ];
 
 impl Wanted {
-    /// What `pcs status` shows, with `--full` or `--hide-inactive`.
+    /// Returns the options for `pcs status`, given its `--full` and `--hide-inactive` flags.
     pub fn of_pcs(full: bool, hide_inactive: bool) -> Self {
         let mut parts = BTreeSet::from(USUAL);
         if full {
@@ -94,7 +94,7 @@ impl Wanted {
         }
     }
 
-    /// What of nodes and resources is shown.
+    /// Returns the node and resource filter for these options.
     pub fn scope(&self) -> Scope<'_> {
         Scope {
             detail: self.detail,
@@ -108,7 +108,7 @@ impl Wanted {
     }
 }
 
-/// Returns everything that is wanted, as text.
+/// Renders the selected sections as text.
 pub fn screen(cib: &Element, seen: &Seen, wanted: &Wanted) -> String {
     let mut out = String::new();
     for (title, lines) in sections(cib, seen, wanted) {
@@ -128,10 +128,10 @@ pub fn screen(cib: &Element, seen: &Seen, wanted: &Wanted) -> String {
     out
 }
 
-/// What is there even without anything in it, where there are histories.
+/// The titles of the history sections, which are shown even if they are empty.
 pub const HISTORIES: [&str; 2] = ["Migration Summary:", "Operations:"];
 
-/// What is shown of nodes' attributes and of failures below the lists of `crm_simulate`.
+/// Returns the attribute and failure sections that `crm_simulate` prints below its lists.
 pub fn details(
     cib: &Element,
     status: &Status,
@@ -153,7 +153,7 @@ pub fn details(
     sections
 }
 
-/// Returns everything that is wanted: titles, and the lines below them.
+/// Returns the title and lines of each selected section.
 pub fn sections(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<(&'static str, Vec<String>)> {
     let (status, scope) = (&seen.status, wanted.scope());
     let has = |part| wanted.parts.contains(&part);
@@ -209,7 +209,7 @@ fn bulleted(lines: Vec<String>) -> Vec<String> {
     lines.into_iter().map(|line| format!("* {line}")).collect()
 }
 
-/// Returns what failed, as far as it is shown.
+/// Returns the failed operations that match `scope`.
 pub fn failures(status: &Status, scope: Scope<'_>) -> Vec<FailedAction> {
     let mut failed: Vec<FailedAction> =
         status.failed_operations.iter().map(FailedAction::of).collect();
@@ -217,7 +217,7 @@ pub fn failures(status: &Status, scope: Scope<'_>) -> Vec<FailedAction> {
     failed
 }
 
-/// How many lines at the end of the summary are about options, where those are wanted.
+/// The number of lines that `Part::Options` adds to the end of the summary.
 pub const OPTION_LINES: usize = 3;
 
 fn summary(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<String> {
@@ -294,7 +294,7 @@ fn nodes_with_resources(status: &Status, wanted: &Wanted) -> Vec<String> {
     lines
 }
 
-/// A node as the head of what is said about it.
+/// Returns the heading line for a node.
 fn node_heading(status: &Status, name: &str, wanted: &Wanted) -> String {
     let node = status.nodes.iter().find(|node| node.name == name);
     let shown = node.map_or_else(|| name.to_owned(), |node| node_name(node, wanted.detail));

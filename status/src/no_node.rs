@@ -1,4 +1,4 @@
-//! Why no node can run a resource: failures, constraints, or the state of the nodes; with the command that helps.
+//! Explains why no node can run a resource, and suggests a command that fixes it.
 
 use cib::Element;
 use model::Score;
@@ -8,7 +8,7 @@ use crate::explain_text::{self, why_unavailable};
 use crate::last_operation::how_it_failed;
 use crate::verdict::Reason;
 
-/// Says why no node can run a resource, and what helps.
+/// Returns the reason why no node can run a resource, with a suggested command.
 pub(crate) fn no_node(explanation: &Explanation, id: &str, document: &Element) -> Reason {
     let options = document.at(&["configuration", "crm_config"]);
     let is_symmetric = options.and_then(|options| value(options, "symmetric-cluster"));
@@ -73,7 +73,8 @@ pub(crate) fn no_node(explanation: &Explanation, id: &str, document: &Element) -
     Reason { text: explain_text::still(&Still::NoNode, explanation), remedy }
 }
 
-/// Says how a resource failed where it could run otherwise, and what keeps it off the other nodes.
+/// Describes a resource's failures on its eligible nodes, and what excludes the other nodes.
+/// Returns `None` if no failure is recorded.
 fn failed_everywhere(explanation: &Explanation, id: &str, document: &Element) -> Option<Reason> {
     let is_candidate = |account: &&NodeAccount| account.score.is_some();
     let (failed, others): (Vec<_>, Vec<_>) =
@@ -89,7 +90,7 @@ fn failed_everywhere(explanation: &Explanation, id: &str, document: &Element) ->
     Some(Reason { text, remedy: Some(format!("pcs resource cleanup {id}")) })
 }
 
-/// Names the location constraints that leave no node, with the rule of each that has one.
+/// If location constraints exclude every node, lists those constraints and their rules.
 fn constraints_forbid(explanation: &Explanation, document: &Element) -> Option<Reason> {
     let mut named: Vec<(&str, Option<&str>)> = Vec::new();
     for account in explanation.nodes.iter().filter(|account| account.score.is_some()) {
@@ -107,7 +108,8 @@ fn constraints_forbid(explanation: &Explanation, document: &Element) -> Option<R
     if named.is_empty() {
         return None;
     }
-    // a rule keeps a resource off nodes where it would not work
+    // Do not suggest deleting a constraint with a rule, because it keeps the resource off
+    // unsuitable nodes.
     let plain = named.iter().find(|(_, rule)| rule.is_none());
     let remedy = plain.map(|(constraint, _)| format!("pcs constraint delete {constraint}"));
     let told = named.iter().map(|(constraint, rule)| {
@@ -118,7 +120,7 @@ fn constraints_forbid(explanation: &Explanation, document: &Element) -> Option<R
     Some(Reason { text: format!("location constraints keep it off every node: {told}"), remedy })
 }
 
-/// Writes a rule that only looks at attributes of nodes as `pcs` takes it.
+/// Formats a rule in `pcs` syntax. Returns `None` unless the rule only tests node attributes.
 fn rule_in_words(rule: &Element) -> Option<String> {
     let word = |expression: &Element| {
         let (name, operation) = (expression.get("attribute")?, expression.get("operation")?);
@@ -132,7 +134,7 @@ fn rule_in_words(rule: &Element) -> Option<String> {
     words.filter(|words| !words.is_empty()).map(|words| words.join(&between))
 }
 
-/// Returns the command that makes a node take resources again.
+/// Returns the command that makes a node available for resources again.
 pub(crate) fn remedy_for(why: Unavailable, node: &str, document: &Element) -> Option<String> {
     let states = document.child("status").into_iter().flat_map(Element::children);
     let mut own = states.filter(|state| state.get("uname") == Some(node));
@@ -149,12 +151,12 @@ pub(crate) fn remedy_for(why: Unavailable, node: &str, document: &Element) -> Op
     }
 }
 
-/// Finds the value that a name has somewhere in an element.
+/// Returns the value of the first descendant of `element` whose `name` attribute matches.
 pub(crate) fn value<'a>(element: &'a Element, name: &str) -> Option<&'a str> {
     element.descendants().find(|pair| pair.get("name") == Some(name))?.get("value")
 }
 
-/// Tells whether a node that is here could run a resource if failures were forgotten.
+/// Returns `true` if the node is available and only failures keep the resource off it.
 pub(crate) fn failed_here(account: &NodeAccount) -> bool {
     const FAILURES: [&str; 3] = ["hard error", "fatal error", "failed stop"];
     let is_failure = |cause: &Cause| match cause {

@@ -1,10 +1,11 @@
-//! Nodes as `crm_simulate` and `crm_mon` list them.
+//! Formats nodes as `crm_simulate` and `crm_mon` do.
 
 use pengine::status::{NodeKind, NodeStatus, Status};
 
 use crate::scope::{Scope, node_name};
 
-/// A node's state in words; none when its name goes into a list of online or offline nodes.
+/// Returns the state of a node that needs its own line, or `None` if the node belongs in the plain
+/// online or offline list.
 fn special_state(node: &NodeStatus) -> Option<String> {
     let state = state_but_health(node);
     if node.health == "green" {
@@ -14,7 +15,8 @@ fn special_state(node: &NodeStatus) -> Option<String> {
     Some(format!("{state} (health is {})", node.health.to_ascii_uppercase()))
 }
 
-/// What there is to say about a node besides its health and whether it is online.
+/// Returns a node's special state, ignoring its health. Returns `None` if the node is simply online
+/// or offline.
 fn state_but_health(node: &NodeStatus) -> Option<&'static str> {
     Some(if node.unclean {
         match (node.online, node.pending) {
@@ -39,7 +41,7 @@ fn state_but_health(node: &NodeStatus) -> Option<&'static str> {
     })
 }
 
-/// A node's state in words.
+/// Returns a node's state as text.
 pub fn node_state(node: &NodeStatus, detail: bool) -> String {
     let plain = || if node.online { "online" } else { "OFFLINE" }.to_owned();
     let mut state = special_state(node).unwrap_or_else(plain);
@@ -49,13 +51,14 @@ pub fn node_state(node: &NodeStatus, detail: bool) -> String {
     state
 }
 
-/// The feature set of a member that is here; controllers tell it since 3.15.1.
+/// Returns the feature set of an online cluster member. Controllers older than feature set 3.15.1
+/// do not report one.
 pub fn feature_set(node: &NodeStatus) -> Option<&str> {
     let member = node.online && node.kind == NodeKind::Member;
     member.then(|| node.feature_set.as_deref().unwrap_or("<3.15.1"))
 }
 
-/// What kind of node stands before its name.
+/// Returns the label that precedes a node's name.
 pub fn kind_name(kind: NodeKind) -> &'static str {
     match kind {
         NodeKind::Member => "Node",
@@ -64,7 +67,7 @@ pub fn kind_name(kind: NodeKind) -> &'static str {
     }
 }
 
-/// The lines of the node list, without bullets.
+/// Returns the lines of the node list, without bullets.
 pub fn node_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
     let mut lines = Vec::new();
     let mut lists: Vec<(String, Vec<&str>)> =
@@ -84,7 +87,7 @@ pub fn node_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
             (NodeKind::Remote, true) => 2,
             (NodeKind::Guest, true) => 4,
             (NodeKind::Remote, false) => 3,
-            // a guest that is down is not there at all
+            // Offline guest nodes are not listed.
             (NodeKind::Guest, false) => continue,
         };
         lists[list].1.push(&node.name);

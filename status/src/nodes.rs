@@ -1,17 +1,16 @@
-//! The nodes that a document knows, whatever state they are in.
+//! Lists all nodes that appear in a CIB, regardless of their state.
 
 use cib::Element;
 
-/// A node that a document knows.
+/// A node that appears in the CIB.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownNode {
-    /// Its number, or a remote node's name.
+    /// The node ID. For a remote node, this is its name.
     pub id: String,
-    /// Its name.
     pub name: String,
 }
 
-/// The names of remote and guest nodes, by the resources that make them.
+/// Returns the names of the remote and guest nodes that resources define.
 fn remote_names(cib: &Element) -> Vec<&str> {
     let resources = cib.at(&["configuration", "resources"]).into_iter();
     let primitives = resources.flat_map(Element::descendants).filter(|e| e.name() == "primitive");
@@ -30,8 +29,8 @@ fn remote_names(cib: &Element) -> Vec<&str> {
     names
 }
 
-/// Returns the nodes of a document: those configured, those that resources make, and those that
-/// have a state.
+/// Returns all nodes in a CIB: configured nodes, remote and guest nodes, and nodes that only appear
+/// in the status section.
 pub fn known(cib: &Element) -> Vec<KnownNode> {
     let configured = cib.at(&["configuration", "nodes"]).into_iter();
     let configured = configured.flat_map(|nodes| nodes.children_named("node"));

@@ -1,4 +1,4 @@
-//! Order constraints that make a resource wait for itself, by way of others: neither ever starts.
+//! Detects cycles of order constraints. No resource in such a cycle can ever start.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -9,7 +9,7 @@ use pengine::explain::Explanation;
 
 use crate::verdict::Verdict;
 
-/// What constraints order.
+/// The beginning or end of an action that constraints can order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Point {
     Start,
@@ -20,11 +20,12 @@ enum Point {
 
 type Moment<'a> = (&'a str, Point);
 
-/// What comes after a moment, with the constraint that says so, if it is one.
+/// The ordering graph. Maps each point to its successors, each with the ID of the responsible
+/// constraint, if any.
 #[derive(Default)]
 struct Orders<'a>(BTreeMap<Moment<'a>, Vec<(Moment<'a>, Option<&'a str>)>>);
 
-/// Judges a resource whose start is planned and waits for itself; none where that is not so.
+/// Returns a verdict if the resource's planned start is part of an ordering cycle.
 pub(crate) fn verdict(
     asked: &Explanation,
     planned: &[PlannedAction],
@@ -47,23 +48,25 @@ pub(crate) fn verdict(
     Some(Verdict { text, remedy })
 }
 
-/// Resources that wait for each other, whatever runs at present.
+/// A cycle of resources that wait for each other, regardless of their current state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Circle {
-    /// The resources: without groups and clones.
+    /// The IDs of the primitives in the cycle.
     pub resources: Vec<String>,
-    /// The order constraints that make them wait.
+    /// The IDs of the order constraints that form the cycle.
     pub constraints: Vec<String>,
 }
 
-/// Finds the resources of a configuration that wait for each other: once they are stopped, none starts again.
+/// Finds the ordering cycles in a configuration. Once the resources of a cycle are stopped, none of
+/// them starts again.
 pub fn circles(document: &Element) -> Vec<Circle> {
     let all: BTreeSet<&str> = primitives(document).filter_map(Element::id).collect();
     let orders = Orders::of(document, &all);
     let mut found: Vec<Circle> = Vec::new();
     for id in all {
         let Some(constraints) = orders.way_back_to(id) else { continue };
-        // each resource of a circle comes upon it at another place
+        // Each resource finds the same cycle from a different starting point, so ignore the order
+        // of the constraints.
         let is_known = |known: &&mut Circle| {
             known.constraints.len() == constraints.len()
                 && known.constraints.iter().all(|one| constraints.contains(&one.as_str()))
@@ -84,8 +87,8 @@ fn base_name(id: &str) -> &str {
 }
 
 impl<'a> Orders<'a> {
-    /// Reads the order of everything; `begins` are the primitives that are to start or to be promoted: what runs
-    /// already is waited for by nobody.
+    /// Builds the ordering graph. `begins` holds the primitives that have yet to be started or
+    /// promoted, because only those can block others.
     fn of(document: &'a Element, begins: &BTreeSet<&str>) -> Self {
         let mut orders = Self::default();
         let section = |name| document.at(&["configuration", name]);
@@ -160,7 +163,7 @@ impl<'a> Orders<'a> {
         }
     }
 
-    /// Returns the constraints on the shortest way from the start or promotion of a resource back to it.
+    /// Returns the constraints of the shortest cycle through a resource's start or promotion.
     fn way_back_to(&self, id: &'a str) -> Option<Vec<&'a str>> {
         [Point::Start, Point::Promote].into_iter().find_map(|point| self.circle((id, point)))
     }
@@ -195,7 +198,7 @@ impl<'a> Orders<'a> {
     }
 }
 
-/// Returns when an action begins and when it is done; none for one that ends something.
+/// Returns the begin and end points of `start` or `promote`, and `None` for other actions.
 fn points(action: &str) -> Option<(Point, Point)> {
     match action {
         "start" => Some((Point::Start, Point::Started)),
@@ -235,7 +238,7 @@ mod tests {
         assert_eq!(circles(&closed), ["a b c: ab bc ca", "d e: de ed"]);
     }
 
-    /// Judges `a`, which stands beside a group `g` of b and c on one node.
+    /// Returns the verdict for `a` in a one-node cluster that also has a group `g` of `b` and `c`.
     fn told(constraints: &str) -> String {
         let primitive =
             |id: &str| format!(r#"<primitive id="{id}" class="ocf" provider="p" type="Dummy"/>"#);

@@ -1,5 +1,5 @@
-//! How a resource did so far: its failures with their end, and how long its operations take of the time they
-//! have.
+//! Describes a resource's history: its failures and their expiry, and its operation durations
+//! compared with their timeouts.
 
 use std::time::Duration;
 
@@ -10,7 +10,8 @@ use pengine::status::Status;
 use crate::effective::{OPERATION_TIMEOUT, effective, timeout_of, with_template};
 use crate::summary_text::time;
 
-/// Tells whether a failure of a resource is counted anywhere; to read the whole state for that costs more.
+/// Returns `true` if any node has a fail count for the resource. This is cheaper than reading the
+/// full status.
 pub fn has_failed(id: &str, document: &Element) -> bool {
     let base = id.split(':').next().unwrap_or(id);
     let name = format!("fail-count-{base}");
@@ -20,7 +21,7 @@ pub fn has_failed(id: &str, document: &Element) -> bool {
     pairs.any(|pair| pair.get("name").is_some_and(|known| known.starts_with(&name)))
 }
 
-/// Says on which nodes a resource failed, and when that is forgotten.
+/// Returns a line for each node on which the resource failed, including when the failure expires.
 pub fn failures(id: &str, status: &Status, document: &Element) -> Vec<String> {
     let base = id.split(':').next().unwrap_or(id);
     let Some(element) = document.find_id(base) else { return Vec::new() };
@@ -48,7 +49,7 @@ pub fn failures(id: &str, status: &Status, document: &Element) -> Vec<String> {
     .collect()
 }
 
-/// Returns what an operation of a resource may take.
+/// Returns the timeout of a resource's operation.
 pub fn limit_ms(document: &Element, id: &str, name: &str, interval_ms: u64) -> u64 {
     let base = id.split(':').next().unwrap_or(id);
     let Some(resource) = document.find_id(base) else { return millis(OPERATION_TIMEOUT) };
@@ -64,7 +65,7 @@ fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Says how long the last operations of a resource took, and what they may take.
+/// Describes the duration and timeout of a resource's most recent operations.
 pub fn operations(id: &str, nodes: &[String], document: &Element) -> Option<String> {
     let base = id.split(':').next().unwrap_or(id);
     let states = document.child("status")?.children_named("node_state");
@@ -94,7 +95,7 @@ pub fn operations(id: &str, nodes: &[String], document: &Element) -> Option<Stri
     (!told.is_empty()).then(|| told.join(", "))
 }
 
-/// Returns the last record of each operation: a failure is kept beside what came later.
+/// Returns the latest entry for each operation. A history keeps a failure alongside later results.
 fn newest_of_each(history: &Element) -> Vec<&Element> {
     let kind = |done: &Element| {
         (done.get("operation").map(str::to_owned), done.get("interval").map(str::to_owned))

@@ -1,12 +1,12 @@
-//! The frame around the XML of tools.
+//! The `<pacemaker-result>` envelope around the XML output of tools.
 
 use cib::{Content, Element};
 use model::ExitCode;
 
-/// The version of the XML that tools print, as programs that read it know it.
+/// The `api-version` that tools report in their XML output.
 const API_VERSION: &str = "2.25";
 
-/// Puts elements and how a tool ended into the frame that tools give their XML.
+/// Wraps `parts` and the tool's exit status in a `<pacemaker-result>` element.
 pub fn framed(
     tool: &str,
     arguments: &[String],
@@ -24,7 +24,7 @@ pub fn framed(
         Element::new("status").with("code", code.code().to_string()).with("message", code.text());
     if !errors.is_empty() {
         let mut list = Element::new("errors");
-        // how the command ended belongs to what was said before
+        // An "Error performing" line belongs to the same `<error>` element as the line before it.
         let lines = errors.trim_end().replace("\nError performing", "\0Error performing");
         for line in lines.lines() {
             list.push(with_text("error", &line.replace('\0', "\n")));
@@ -35,7 +35,7 @@ pub fn framed(
     result
 }
 
-/// Makes an element that holds nothing but a text.
+/// Creates an element that contains only text.
 pub fn with_text(name: &str, text: &str) -> Element {
     let mut element = Element::new(name);
     element.content_mut().push(Content::Text(text.into()));

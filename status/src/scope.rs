@@ -1,36 +1,37 @@
-//! What of a status is shown, and how much of it.
+//! Filters and detail options for status output.
 
 use std::collections::BTreeMap;
 
 use pengine::status::{NodeStatus, ResourceStatus};
 
-/// Which nodes and resources are listed, and how.
+/// A filter that selects nodes and resources, with the level of detail.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Scope<'a> {
-    /// Ids of nodes, instances one by one, all parts of a bundle.
+    /// Shows node IDs, individual clone instances and all parts of bundles.
     pub detail: bool,
-    /// Only what runs.
+    /// Shows only active resources.
     pub active_only: bool,
-    /// Primitives of one kind together, as counts.
+    /// Shows counts per agent instead of individual primitives.
     pub brief: bool,
-    /// What a primitive is, not where.
+    /// Omits the nodes on which primitives run.
     pub without_place: bool,
-    /// Only this node, and what is there.
+    /// If set, shows only this node and its resources.
     pub node: Option<&'a str>,
-    /// Only these resources, what is in them, and what they are in; none named: all.
+    /// The resources to show, together with their parents and children. If the list is empty, all
+    /// resources are shown.
     pub resources: &'a [String],
-    /// What people wrote about resources, by id; shown with them where it is there.
+    /// The resource descriptions by ID, or `None` to hide them.
     pub descriptions: Option<&'a BTreeMap<String, String>>,
 }
 
 impl<'a> Scope<'a> {
-    /// Tells whether a node is shown.
+    /// Returns `true` if the node passes the filter.
     pub fn has_node(&self, name: &str) -> bool {
         self.node.is_none_or(|node| node == name)
     }
 
-    /// Returns what of a resource is shown: all of it where it is meant itself, the part that is
-    /// meant where that is in it; none where nothing is.
+    /// Returns the scope to use inside `resource`, or `None` if neither it nor any descendant is
+    /// selected. If the resource itself is selected, all of its descendants are shown.
     pub fn within(self, resource: &ResourceStatus) -> Option<Self> {
         if self.resources.is_empty() || self.resources.iter().any(|id| is_called(resource, id)) {
             return Some(Self { resources: &[], ..self });
@@ -38,28 +39,28 @@ impl<'a> Scope<'a> {
         self.resources.iter().any(|id| holds(resource, id)).then_some(self)
     }
 
-    /// Returns what is written about a resource, if that is to be shown; instances of a clone have
-    /// the description of their resource.
+    /// Returns a resource's description if descriptions are enabled. Clone instances use the
+    /// description of the cloned resource.
     pub fn description(&self, resource: &ResourceStatus) -> Option<&'a str> {
         self.descriptions?.get(resource.configured_id()).map(String::as_str)
     }
 
-    /// Returns the same in parentheses, as it stands behind a resource.
+    /// Returns a resource's description in parentheses, or an empty string.
     pub(crate) fn remark(&self, resource: &ResourceStatus) -> String {
         self.description(resource).map(|text| format!(" ({text})")).unwrap_or_default()
     }
 
-    /// Tells whether what is known of a resource by its name is shown.
+    /// Returns `true` if the resource ID passes the filter.
     pub fn names(&self, id: &str) -> bool {
         self.resources.is_empty() || self.resources.iter().any(|wanted| wanted == id)
     }
 
-    /// Tells whether a primitive is shown as far as its place and state go.
+    /// Returns `true` if a primitive passes both the node filter and `active_only`.
     pub fn has_primitive(&self, resource: &ResourceStatus) -> bool {
         self.has_place(resource) && (resource.active || !self.active_only)
     }
 
-    /// Tells whether a primitive is shown as far as its place goes.
+    /// Returns `true` if a primitive passes the node filter.
     pub(crate) fn has_place(&self, resource: &ResourceStatus) -> bool {
         self.node.is_none_or(|node| {
             resource.nodes.is_empty() || resource.nodes.iter().any(|name| name == node)
@@ -75,7 +76,7 @@ fn holds(resource: &ResourceStatus, wanted: &str) -> bool {
     resource.children.iter().any(|child| is_called(child, wanted) || holds(child, wanted))
 }
 
-/// Returns a node's name as lists show it: with details its id, or where a guest is, too.
+/// Returns a node's display name. With `detail`, adds the node's ID or a guest node's host.
 pub fn node_name(node: &NodeStatus, detail: bool) -> String {
     use pengine::status::NodeKind;
     match node.kind {

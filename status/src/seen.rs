@@ -1,4 +1,4 @@
-//! The state of a cluster as its scheduler sees it, with what a running cluster adds.
+//! The cluster state as the scheduler sees it, combined with runtime information.
 
 use cib::Element;
 use model::WallTime;
@@ -8,25 +8,26 @@ use crate::fencings::Fencing;
 use crate::live::LiveInfo;
 use crate::summary::Summary;
 
-/// Everything that a display of the state shows.
+/// A snapshot of the cluster state for status displays.
 #[derive(Clone, Debug)]
 pub struct Seen {
-    /// The few lines.
+    /// The cluster summary.
     pub summary: Summary,
-    /// Nodes, resources, failures, tickets.
+    /// The nodes, resources, failures and tickets.
     pub status: Status,
-    /// The fencings that a running cluster remembers.
+    /// The fencing history. It is empty unless the cluster is live.
     pub fencings: Vec<Fencing>,
 }
 
 impl Seen {
-    /// Reads a document; one of an old schema as what it means today.
+    /// Reads the state from a CIB. A CIB with an old schema is interpreted as if it had been
+    /// upgraded.
     pub fn of(cib: &Element, now: WallTime, options: &pengine::Options) -> Self {
         let status = pengine::status::read(cib, now, options);
         Self { summary: Summary::seen(cib, &status), status, fencings: Vec::new() }
     }
 
-    /// Merges what a running cluster knows of itself into what its document says.
+    /// Merges the runtime information of a live cluster into the state read from the CIB.
     pub fn with_live(&mut self, info: &LiveInfo) {
         for live in &info.nodes {
             let known = self.status.nodes.iter_mut().find(|node| node.name == live.name);
@@ -56,7 +57,7 @@ impl Seen {
         });
         for node in &mut self.status.nodes {
             node.dc = info.dc.as_ref() == Some(&node.name);
-            // all members run this program, or they would not be members
+            // Only nodes that run Systole can be members, so they all have its feature set.
             if node.online && node.kind == NodeKind::Member {
                 node.feature_set.get_or_insert_with(|| cib::edit::FEATURE_SET.to_owned());
             }

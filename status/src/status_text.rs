@@ -1,4 +1,4 @@
-//! Resources as `crm_simulate` and `crm_mon` list them.
+//! Formats resources as `crm_simulate` and `crm_mon` do.
 
 use pengine::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
 
@@ -6,7 +6,7 @@ use crate::brief_text;
 use crate::node_text::node_lines;
 use crate::scope::Scope;
 
-/// The lists of nodes and resources, indented as in `crm_simulate`.
+/// Returns the node and resource lists, indented as in `crm_simulate`.
 pub fn lists(status: &Status) -> String {
     let mut out = String::new();
     let scope = Scope::default();
@@ -30,17 +30,17 @@ pub fn lists(status: &Status) -> String {
     out
 }
 
-/// The resources that are listed at all, the outermost.
+/// Returns the top-level resources, except for inactive orphans.
 pub fn listed(status: &Status) -> impl Iterator<Item = &ResourceStatus> + Clone {
     status.resources.iter().filter(|resource| is_listed(resource))
 }
 
-/// Tells whether a resource is listed at all: what is no longer configured only while it runs.
+/// Returns `true` unless the resource is an inactive orphan.
 fn is_listed(resource: &ResourceStatus) -> bool {
     !resource.orphaned || resource.active
 }
 
-/// The lines of all resources, with bullets.
+/// Returns the bullet lines of all resources.
 pub fn all_resource_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
     let listed = listed(status);
     let counted =
@@ -59,13 +59,13 @@ pub fn all_resource_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
     lines
 }
 
-/// The lines of the resources that are not wholly active, with bullets.
+/// Returns the bullet lines of the resources that are not fully active.
 pub fn inactive_resource_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
     let idle = status.resources.iter().filter(|one| is_listed(one) && !one.fully_active);
     idle.flat_map(|resource| resource_lines(resource, status, scope)).collect()
 }
 
-/// The lines of what is active on a node, with bullets and without the node's name.
+/// Returns the bullet lines of the resources that are active on `node`, without the node's name.
 pub fn lines_on_node(node: &NodeStatus, status: &Status, scope: Scope<'_>) -> Vec<String> {
     let found = node.running.iter().filter_map(|id| {
         let (top, resource) = status.resources.iter().find_map(|top| find(top, id))?;
@@ -88,7 +88,7 @@ pub fn primitive_of<'a>(status: &'a Status, id: &str) -> Option<&'a ResourceStat
     status.resources.iter().find_map(|top| find(top, id)).map(|(_, resource)| resource)
 }
 
-/// Finds a primitive by its id, with the resource of the top that it is in.
+/// Finds the primitive `id` within `resource`. Returns `resource` and the primitive.
 fn find<'a>(
     resource: &'a ResourceStatus,
     id: &str,
@@ -99,7 +99,7 @@ fn find<'a>(
     resource.children.iter().find_map(|child| Some((resource, find(child, id)?.1)))
 }
 
-/// Says that nothing is done at all; empty when that is not so.
+/// Returns the maintenance mode banner, or an empty string if maintenance mode is off.
 pub fn maintenance_banner(status: &Status) -> String {
     if !status.maintenance {
         return String::new();
@@ -109,7 +109,8 @@ pub fn maintenance_banner(status: &Status) -> String {
         .to_owned()
 }
 
-/// How many instances are disabled or blocked; empty when none is.
+/// Returns the line that counts disabled and blocked instances, or an empty string if there are
+/// none.
 pub fn instances_line(status: &Status) -> String {
     if status.disabled == 0 && status.blocked == 0 {
         return String::new();
@@ -120,7 +121,7 @@ pub fn instances_line(status: &Status) -> String {
     )
 }
 
-/// The lines of a resource and what is in it, with bullets and relative indentation.
+/// Returns the bullet lines of a resource and its children, with relative indentation.
 pub fn resource_lines(resource: &ResourceStatus, status: &Status, scope: Scope<'_>) -> Vec<String> {
     let Some(scope) = scope.within(resource) else { return Vec::new() };
     match &resource.kind {
@@ -153,7 +154,7 @@ fn group(resource: &ResourceStatus, status: &Status, scope: Scope<'_>) -> Vec<St
         let shown = members().filter(|member| scope.within(member).is_some());
         let shown: Vec<&ResourceStatus> = shown.filter(|one| scope.has_primitive(one)).collect();
         if !shown.is_empty() {
-            // what does not run counts, too, even where it is not listed
+            // The counts include inactive members, even if inactive resources are hidden.
             lines = brief_text::lines(members(), true);
         }
     } else {
@@ -176,17 +177,17 @@ fn group(resource: &ResourceStatus, status: &Status, scope: Scope<'_>) -> Vec<St
     all
 }
 
-/// Adds lines one step further in.
+/// Appends `more` to `lines`, indented by one level.
 pub(crate) fn nest(lines: &mut Vec<String>, more: Vec<String>) {
     lines.extend(more.into_iter().map(|line| format!("  {line}")));
 }
 
-/// Words in parentheses.
+/// Joins `words` in parentheses. Returns an empty string if there are none.
 pub(crate) fn flags(words: &[String]) -> String {
     if words.is_empty() { String::new() } else { format!(" ({})", words.join(", ")) }
 }
 
-/// What is special about a group, clone or bundle as a whole.
+/// Returns the flags of a group, clone or bundle, such as `disabled`.
 pub(crate) fn collective_flags(resource: &ResourceStatus) -> Vec<String> {
     let mut words = Vec::new();
     if resource.target_role.as_deref() == Some("Stopped") {
@@ -200,12 +201,12 @@ pub(crate) fn collective_flags(resource: &ResourceStatus) -> Vec<String> {
     words
 }
 
-/// Returns what is to be said of a primitive, without where it is.
+/// Formats a primitive's state without its location.
 pub fn state_line(resource: &ResourceStatus, status: &Status) -> String {
     primitive(&resource.name, resource, status, false)
 }
 
-/// What is to be said of a primitive; `placed`: with the nodes that it is on.
+/// Formats a primitive's state. If `placed` is `true`, includes the nodes on which it runs.
 fn primitive(name: &str, resource: &ResourceStatus, status: &Status, placed: bool) -> String {
     let mut line = format!("{name}\t({}):\t", resource.agent);
     if resource.orphaned {
@@ -221,7 +222,7 @@ fn primitive(name: &str, resource: &ResourceStatus, status: &Status, placed: boo
         line.push_str(&format!(" {}", state.unwrap_or(&resource.role)));
     }
     if !placed {
-        // it stands under its node
+        // The line is printed below its node's heading.
     } else if let [node] = resource.nodes.as_slice() {
         line.push_str(&format!(" {node}"));
     } else if resource.nodes.is_empty()
@@ -267,12 +268,13 @@ fn primitive(name: &str, resource: &ResourceStatus, status: &Status, placed: boo
     line
 }
 
-/// What is under way, in a word.
+/// Returns the label of a pending operation, such as `Starting`.
 pub fn pending_text(task: &str) -> &'static str {
     pending_state(task).unwrap_or("Monitoring")
 }
 
-/// The state a resource is on its way to; none where what is under way leaves it as it is.
+/// Returns the transitional state for a pending operation, or `None` if the operation does not
+/// change the resource's state.
 pub fn pending_state(task: &str) -> Option<&'static str> {
     match task {
         "start" => Some("Starting"),
@@ -295,7 +297,7 @@ fn bundle(
     if scope.active_only && !resource.active {
         return lines;
     }
-    // all replicas of what is active, unless it is about one node
+    // An active bundle lists all of its replicas, unless the output is limited to one node.
     let elsewhere = |replica: &ResourceStatus| {
         scope.active_only && scope.node.is_some() && replica.nodes.is_empty()
     };

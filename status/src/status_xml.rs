@@ -1,5 +1,5 @@
-//! The state of a cluster as XML, in the vocabulary of `crm_mon --output-as=xml`. Agents and
-//! exporters match its lines, so the order of attributes counts.
+//! Formats the cluster state like `crm_mon --output-as=xml`. Agents and exporters match the output
+//! line by line, so the order of attributes matters.
 
 use crate::failures::FailedAction;
 use crate::scope::Scope;
@@ -20,7 +20,7 @@ pub fn resources(status: &Status, scope: Scope<'_>) -> Element {
     resources_of(status, status.resources.iter(), scope)
 }
 
-/// Returns `<resources>` with what is not wholly active.
+/// Returns `<resources>` with only the resources that are not fully active.
 pub fn inactive_resources(status: &Status, scope: Scope<'_>) -> Element {
     let idle = status.resources.iter().filter(|resource| !resource.fully_active);
     resources_of(status, idle, scope)
@@ -32,14 +32,14 @@ fn resources_of<'a>(
     scope: Scope<'_>,
 ) -> Element {
     let mut all = Element::new("resources");
-    // (what is no longer configured is told of while it runs, and in what it was an instance of)
+    // Top-level orphans are listed only while they are active.
     for resource in shown.filter(|resource| !resource.orphaned || resource.active) {
         one(status, resource, scope).into_iter().for_each(|element| all.push(element));
     }
     all
 }
 
-/// Returns a resource and what is in it, as far as it is shown.
+/// Returns the element for a resource and its children, or `None` if `scope` excludes it.
 fn one(status: &Status, resource: &ResourceStatus, scope: Scope<'_>) -> Option<Element> {
     let mut element = undescribed(status, resource, scope)?;
     if let Some(text) = scope.description(resource) {
@@ -68,7 +68,7 @@ fn undescribed(status: &Status, resource: &ResourceStatus, scope: Scope<'_>) -> 
                 .with("disabled", boolean(is_disabled(resource)))
                 .with("failed", boolean(resource.failed))
                 .with("failure_ignored", boolean(resource.failure_ignored));
-            // (without a wish of its own, that of what it is made of)
+            // If the clone has no target role, use that of its first instance.
             let instance = resource.children.first();
             let its_own = resource.target_role_given.as_ref();
             if let Some(target) =
@@ -100,7 +100,7 @@ fn is_disabled(resource: &ResourceStatus) -> bool {
     resource.target_role.as_deref() == Some("Stopped")
 }
 
-/// Returns `<resource>`, with the nodes it is on.
+/// Returns `<resource>`, including the nodes on which it runs.
 fn primitive(status: &Status, resource: &ResourceStatus) -> Element {
     let under_way = resource.pending.as_deref().and_then(crate::status_text::pending_state);
     let mut element = Element::new("resource")
@@ -135,7 +135,7 @@ fn primitive(status: &Status, resource: &ResourceStatus) -> Element {
     element
 }
 
-/// Returns `<nodes>`; `with_resources`: what is active on each is in it.
+/// Returns `<nodes>`. If `with_resources` is `true`, each node contains its active resources.
 pub fn nodes<'a>(
     status: &Status,
     shown: impl Iterator<Item = &'a NodeStatus>,
@@ -282,7 +282,8 @@ pub fn history(cib: &Element, status: &Status, wanted: &monitor::Histories<'_>) 
     Some(all)
 }
 
-/// Returns `<operation_history>`. (There may be thousands: attributes are looked at once.)
+/// Returns `<operation_history>`. Reads the attributes in a single pass, because there may be
+/// thousands of operations.
 fn operation_history(operation: &Element) -> Element {
     let (mut call, mut rc, mut interval) = ("", "", "");
     let (mut changed, mut took, mut waited) = (None, None, None);
@@ -379,7 +380,7 @@ pub fn bans(status: &Status, scope: Scope<'_>, prefix: &str) -> Option<Element> 
     filled(all)
 }
 
-/// Returns all of it, as `crm_mon --output-as=xml` and `pcs status xml` show it.
+/// Returns all sections that `crm_mon --output-as=xml` and `pcs status xml` show.
 pub fn everything(cib: &Element, seen: &Seen) -> Vec<Element> {
     let status = &seen.status;
     let mut all = vec![
@@ -396,7 +397,7 @@ pub fn everything(cib: &Element, seen: &Seen) -> Vec<Element> {
     all
 }
 
-/// Returns an element that holds something; an empty list is left out.
+/// Returns `list` if it has children, and `None` otherwise.
 fn filled(list: Element) -> Option<Element> {
     let empty = list.children().next().is_none();
     (!empty).then_some(list)

@@ -1,37 +1,37 @@
-//! The cluster in a few lines: who decides, how many nodes and resources there are.
+//! The cluster summary: the DC, quorum, and the numbers of nodes and resources.
 
 use cib::Element;
 use serde::Serialize;
 
-/// What a document says about the cluster as a whole.
+/// A summary of the cluster as a whole.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Summary {
     /// The messaging layer.
     pub stack: Option<String>,
-    /// Who decides: name and number.
+    /// The name and ID of the DC.
     pub dc: Option<(String, String)>,
-    /// The version of the one who decides.
+    /// The software version of the DC.
     pub dc_version: Option<String>,
-    /// Whether there is a quorum.
+    /// `true` if the partition has quorum.
     pub quorate: bool,
-    /// When the document was changed last, by whom, with what and where.
+    /// The last change to the CIB.
     pub last_change: LastChange,
-    /// How many nodes are configured.
     pub nodes_configured: usize,
-    /// How many instances of resources are configured.
+    /// The number of configured resource instances.
     pub instances: usize,
-    /// How many of them are to stay stopped.
+    /// The number of disabled resource instances.
     pub disabled: usize,
-    /// How many of them can't be touched because something failed.
+    /// The number of resource instances that are blocked by a failure.
     pub blocked: usize,
-    /// Whether `maintenance-mode` is on.
+    /// The value of `maintenance-mode`.
     pub maintenance: bool,
-    /// Whether fencing is switched on.
+    /// The value of `stonith-enabled`.
     pub fencing: bool,
 }
 
 impl Summary {
-    /// Reads what a document says of itself, without its nodes and resources.
+    /// Reads the fields that come from CIB attributes and cluster properties. The counts are left
+    /// at zero.
     fn configured(cib: &Element) -> Self {
         let is_on = |name: &str, usual: bool| property(cib, name).map_or(usual, model::is_true);
         let owned = |key: &str| cib.get(key).filter(|t| !t.is_empty()).map(str::to_owned);
@@ -55,7 +55,7 @@ impl Summary {
         }
     }
 
-    /// Reads a document of which the scheduler made a status.
+    /// Builds the summary from a CIB and the status that the scheduler computed for it.
     pub(crate) fn seen(cib: &Element, status: &pengine::status::Status) -> Self {
         let dc = status.nodes.iter().find(|node| node.dc);
         Self {
@@ -71,16 +71,16 @@ impl Summary {
     }
 }
 
-/// The last change of a document.
+/// The time and origin of the last change to the CIB.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct LastChange {
-    /// When.
+    /// The time of the change.
     pub at: Option<String>,
-    /// By whom.
+    /// The user who made the change.
     pub user: Option<String>,
-    /// With what.
+    /// The program that made the change.
     pub client: Option<String>,
-    /// On which node.
+    /// The node on which the change was made.
     pub node: Option<String>,
 }
 

@@ -1,10 +1,10 @@
-//! What a display of the state says beside nodes and resources: the summary and what failed.
+//! Formats the cluster summary and the failed actions as text.
 
 use crate::failures::FailedAction;
 use crate::summary::Summary;
 use jiff::Timestamp;
 
-/// Writes a moment in this host's time.
+/// Formats a Unix timestamp in local time.
 pub fn time(seconds: i64) -> String {
     Timestamp::from_second(seconds).map_or_else(
         |_| "unknown".to_owned(),
@@ -17,12 +17,12 @@ pub fn time(seconds: i64) -> String {
     )
 }
 
-/// Writes the present moment.
+/// Formats the current local time.
 pub fn now() -> String {
     time(Timestamp::now().as_second())
 }
 
-/// Shows who decides and how much there is; `full`: with the ids of nodes.
+/// Returns the lines of the cluster summary. If `full` is `true`, includes the DC's node ID.
 pub fn summary(s: &Summary, full: bool) -> Vec<String> {
     let dc = match &s.dc {
         Some((name, id)) => {
@@ -71,7 +71,7 @@ pub fn summary(s: &Summary, full: bool) -> Vec<String> {
     lines
 }
 
-/// Writes an interval for people: `1m`, `30s`, `1m30s`.
+/// Formats an interval, for example as `1m`, `30s` or `1m30s`.
 fn interval(ms: u64) -> String {
     let seconds = ms / 1_000;
     if !ms.is_multiple_of(1_000) {
@@ -103,7 +103,7 @@ fn status_text(action: &FailedAction) -> &'static str {
     }
 }
 
-/// Shows what failed; `full`: with all that is known of it.
+/// Returns one line per failed action. If `full` is `true`, uses the detailed format.
 pub fn failures(actions: &[FailedAction], full: bool) -> Vec<String> {
     actions
         .iter()

@@ -1,4 +1,4 @@
-//! Times as people type them in options such as `--from` and `--at`.
+//! Parses the times that users pass to options such as `--from` and `--at`.
 
 use jiff::civil::{Date, DateTime, Time};
 use jiff::{Span, Timestamp, Zoned};
@@ -9,12 +9,13 @@ use crate::clock;
 /// The accepted forms, for error messages.
 pub const EXAMPLES: &str = "a date (2026-12-22), a time of day (03:14), both (\"2026-12-22 03:14:07\", 2026-12-22T03:14Z) or an age (2h)";
 
-/// Reads a time. Without a zone it is local time.
+/// Parses a time. A time without a zone is local time.
 pub fn parse(text: &str) -> Option<Timestamp> {
     parse_at(text, &Timestamp::now().to_zoned(clock::zone().clone()))
 }
 
-/// Reads a time for a tool that evaluates rules. ISO 8601 has the meaning that it has in a rule.
+/// Parses a time for a tool that evaluates rules. ISO 8601 input is interpreted in the same way as
+/// in a rule.
 pub fn moment(text: &str, now: Moment) -> Option<Moment> {
     Moment::parse(text, now).or_else(|| {
         let seconds = parse(text)?.as_second();
@@ -44,13 +45,14 @@ fn parse_at(text: &str, now: &Zoned) -> Option<Timestamp> {
     if let Some(moment) = Moment::parse(&text, present) {
         return Timestamp::from_second(moment.seconds).ok();
     }
-    // `25:00:00` is a wrong time of day and not an age, and `+2h` would be in the future.
+    // Reject `25:00:00`, which is an invalid time of day, and `+2h`, which would be in the future.
     let is_age = !text.contains([':', '+']);
     let age = text.parse::<Span>().ok().filter(|_| is_age)?;
     Some(now.checked_sub(age.abs()).ok()?.timestamp())
 }
 
-/// Reads a date, a time of day, or both. A date alone is its midnight. A time of day alone is its last occurrence.
+/// Parses a date, a time of day, or both. A date alone means midnight. A time of day alone means
+/// its most recent occurrence.
 fn local(text: &str, now: DateTime) -> Option<DateTime> {
     let time = |text: &str| {
         ["%H:%M:%S%.f", "%H:%M"].iter().find_map(|form| Time::strptime(form, text.trim()).ok())
@@ -59,7 +61,7 @@ fn local(text: &str, now: DateTime) -> Option<DateTime> {
         let day = if time <= now.time() { now.date() } else { now.date().yesterday().ok()? };
         return Some(day.to_datetime(time));
     }
-    // the form that `pcs status` prints
+    // Accept the format that `pcs status` prints.
     if let Ok(printed) = DateTime::strptime("%a %b %d %H:%M:%S %Y", text) {
         return Some(printed);
     }

@@ -1,4 +1,5 @@
-//! Why a resource is as it is, in one sentence that goes to the root, with the command that helps.
+//! Summarizes the root cause of a resource's state in one sentence, and suggests a command that
+//! fixes it.
 
 use std::collections::BTreeMap;
 
@@ -12,25 +13,24 @@ use crate::no_node::{failed_here, no_node, remedy_for, value};
 use crate::order_circle;
 use crate::past_text::has_failed;
 
-/// What is to be said of a resource first.
+/// A one-sentence explanation of a resource's state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
-    /// The sentence.
     pub text: String,
-    /// The command that changes it, if there is one.
+    /// A command that fixes the problem, if there is one.
     pub remedy: Option<String>,
 }
 
-/// What a document shows.
+/// The kind of cluster state that a CIB describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sight {
-    /// The running cluster.
+    /// The current state of the running cluster.
     Now,
-    /// A cluster of another time, of a file, or as it would be.
+    /// A past or simulated state, or one read from a file.
     Supposed,
 }
 
-/// Judges a resource as the running cluster has it now: one verdict for each primitive or instance.
+/// Returns a verdict for each primitive or instance of a resource in the live cluster.
 pub fn now(document: &Element, id: &str) -> Vec<Verdict> {
     let (now, options) = crate::clock::scheduler();
     let about = About::ResourceAndStopped(id);
@@ -39,7 +39,7 @@ pub fn now(document: &Element, id: &str) -> Vec<Verdict> {
     explained.of(id).into_iter().map(verdict).collect()
 }
 
-/// Judges a resource by a plan.
+/// Returns the verdict for a resource, based on a scheduler plan.
 pub fn of_plan<Graph>(
     asked: &Explanation,
     explained: &Explained<Graph>,
@@ -50,11 +50,11 @@ pub fn of_plan<Graph>(
         .unwrap_or_else(|| of(asked, &explained.resources, document, sight))
 }
 
-/// Returns what does not run because only nodes that are away could run it, or what it needs: by the names of
-/// those nodes.
+/// Returns the resources that are stopped because only absent nodes could run them or their
+/// dependencies. The keys are the names of those nodes.
 pub fn stopped_until_back(document: &Element) -> BTreeMap<String, Vec<String>> {
     let (now, options) = crate::clock::scheduler();
-    // no resource has this name
+    // The empty ID matches no resource, so only stopped resources are explained.
     let about = About::ResourceAndStopped("");
     let all = pengine::explain::explain_into(document, now, &options, about, ()).resources;
     let mut found: BTreeMap<String, Vec<String>> = BTreeMap::new();
@@ -78,13 +78,14 @@ pub fn stopped_until_back(document: &Element) -> BTreeMap<String, Vec<String>> {
     found
 }
 
-/// Why a resource does not run.
+/// The reason why a resource does not run, with a suggested command.
 pub(crate) struct Reason {
     pub(crate) text: String,
     pub(crate) remedy: Option<String>,
 }
 
-/// Judges a resource. `all` has those that it may depend on, at least all that will not run.
+/// Returns the verdict for a resource. `all` must include the explanations of all resources that
+/// will not run, because they may be its dependencies.
 fn of(asked: &Explanation, all: &[Explanation], document: &Element, sight: Sight) -> Verdict {
     let id = &asked.resource;
     if let Some(now) = under_way(document, id, &asked.active_on) {
@@ -145,7 +146,7 @@ fn of(asked: &Explanation, all: &[Explanation], document: &Element, sight: Sight
     Verdict { text, remedy }
 }
 
-/// Says whether a resource runs.
+/// Describes whether and where a resource is active.
 fn state(asked: &Explanation) -> String {
     match asked.active_on.as_slice() {
         [] => "is stopped".to_owned(),
@@ -156,7 +157,7 @@ fn state(asked: &Explanation) -> String {
     }
 }
 
-/// Says so where a resource stands still because the nodes that are here are too few.
+/// Returns an explanation if the resource is blocked by a lack of quorum.
 fn without_quorum(asked: &Explanation, sight: Sight) -> Option<String> {
     let blocked = asked.actions.iter().find(|action| action.blocked);
     let is_why = blocked.is_some_and(|action| action.reason.as_deref() == Some("no quorum"));
@@ -185,7 +186,7 @@ fn without_quorum(asked: &Explanation, sight: Sight) -> Option<String> {
     })
 }
 
-/// Follows what a resource waits for, up to the one that waits for no other.
+/// Returns the chain of resources that block this one. The last element is the root cause.
 fn way_to_the_root<'a>(asked: &'a Explanation, all: &'a [Explanation]) -> Vec<&'a Explanation> {
     let mut way: Vec<&Explanation> = Vec::new();
     let mut last = asked;
@@ -207,7 +208,7 @@ fn way_to_the_root<'a>(asked: &'a Explanation, all: &'a [Explanation]) -> Vec<&'
     way
 }
 
-/// Returns the resource without which this one cannot run, if that is what keeps it from running.
+/// Returns the dependency that prevents this resource from running, if any.
 fn depends_on(explanation: &Explanation) -> Option<String> {
     let reason = match &explanation.still {
         Some(Still::Waiting { reason }) => Some(reason),
@@ -288,13 +289,14 @@ fn reason(explanation: &Explanation, document: &Element) -> Reason {
     }
 }
 
-/// Finds who has the `target-role` that keeps a resource from running: itself or what it is in.
+/// Returns the ID of the resource or ancestor whose `target-role` disables the resource.
 fn disabled(document: &Element, id: &str) -> String {
     let is_stopped = |role: &str| role.eq_ignore_ascii_case("stopped");
     who_has(document, id, "target-role", &is_stopped).unwrap_or_else(|| id.to_owned())
 }
 
-/// Finds the resource, or what it is in, that has such a meta attribute of its own.
+/// Returns the ID of the resource, or of its nearest ancestor, that sets the meta attribute `name`
+/// to a matching value.
 fn who_has(
     document: &Element,
     id: &str,
@@ -320,7 +322,8 @@ fn who_has(
     None
 }
 
-/// Returns the command that ends the maintenance a resource is in: the cluster's, its own or its node's.
+/// Returns the command that takes a resource out of maintenance, whether that is set on the
+/// cluster, the resource or its node.
 fn end_of_maintenance(explanation: &Explanation, id: &str, document: &Element) -> Option<String> {
     let options = document.at(&["configuration", "crm_config"]);
     if options.and_then(|options| value(options, "maintenance-mode")).is_some_and(model::is_true) {
@@ -342,7 +345,8 @@ mod tests {
     use model::WallTime;
     use pengine::explain::explain;
 
-    /// Three nodes; a group `g` of a, b and c beside `partner`, which may run on n3 only.
+    /// Returns a CIB with three nodes. A group `g` of `a`, `b` and `c` is colocated with `partner`,
+    /// which may only run on `n3`.
     fn document(changes: &[(&str, &str)]) -> cib::Element {
         let mut text = String::from(
             r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="p">

@@ -1,4 +1,4 @@
-//! Running fence agents for the fencer.
+//! Runs fence agents.
 
 use std::time::{Duration, Instant};
 
@@ -11,16 +11,16 @@ use pengine::FenceDevice;
 use crate::core::AgentCall;
 use crate::core::device::{self, AgentTraits};
 
-/// An agent that takes longer for its metadata has none.
+/// The timeout for an agent's `metadata` action.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How long a device may take for a question, where its own parameters don't say.
+/// The default timeout of an action that a tool requests.
 const QUESTION_MS: u64 = 20_000;
 
-/// Asks an agent what it can do.
+/// Runs an agent's `metadata` action and parses the result.
 ///
 /// # Errors
-/// It is not installed, or gives no metadata.
+/// Returns an error if the agent is not installed or returns no valid metadata.
 pub async fn describe(agent: &str) -> Result<AgentTraits, String> {
     let parameters = Parameters::metadata();
     let program = fence_agent::program(fence_agent::find(agent)?, &parameters)?;
@@ -34,19 +34,19 @@ pub async fn describe(agent: &str) -> Result<AgentTraits, String> {
         .map_err(|error| format!("the metadata of {agent} is not XML: {error}"))
 }
 
-/// Asks a device whether it is there.
+/// Runs a device's `monitor` action.
 ///
 /// # Errors
-/// The monitor action failed; the text is the agent's own message.
+/// Returns the agent's error message if the action fails.
 pub async fn monitor(device: &FenceDevice, secrets: &Secrets) -> Result<String, String> {
     let traits = describe(&device.agent).await?;
     ask(device, &traits, "monitor", None, secrets).await
 }
 
-/// Gives a node access to what a device cuts it off from; to be run on that node.
+/// Restores a node's access through `device`. Must be called on that node.
 ///
 /// # Errors
-/// The agent is not installed, or fails.
+/// Returns an error if the agent is not installed or fails.
 pub async fn unfence(
     device: &FenceDevice,
     node: &str,
@@ -84,10 +84,11 @@ pub(crate) async fn ask(
     }
 }
 
-/// Runs an agent, until `stop` completes; returns what it printed.
+/// Runs an agent and returns its output. The agent is stopped if `stop` completes first.
 ///
 /// # Errors
-/// It failed, or could not be run; in its own words as far as there are any.
+/// Returns an error if the agent fails or cannot be started. The error includes the agent's
+/// message, if any.
 pub async fn run(
     call: AgentCall,
     secrets: &Secrets,
@@ -108,7 +109,7 @@ pub async fn run(
             let last = output.lines().map(str::trim).rfind(|line| !line.is_empty());
             Ok(parameters.quote(last.unwrap_or_default()))
         }
-        // off, which is an answer
+        // Exit code 2 means that the target is off, which is not an error.
         (Some(2), "status" | "monitor") => Ok("off".to_owned()),
         _ => Err(fence_agent::failure(&finished, &parameters)),
     }

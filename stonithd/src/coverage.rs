@@ -1,4 +1,5 @@
-//! Checks from a command line which nodes the fence devices can act on. It uses the same rules as the fencer.
+//! Lets command-line tools check which nodes a device can fence, using the same rules as the
+//! fencer.
 
 use std::collections::BTreeSet;
 
@@ -13,16 +14,16 @@ use crate::core::device::{self, Coverage, HostCheck};
 pub enum Targets {
     /// The device acts on every node.
     All,
-    /// The names of nodes, or the names that the device has for them.
+    /// The node names, or the device's own names for the nodes.
     Listed(Vec<String>),
-    /// The device has no list. It must be asked for each node.
+    /// The device cannot list its targets, so each node must be checked with `status`.
     Unlisted,
 }
 
 /// Lists the targets of a device.
 ///
 /// # Errors
-/// The agent is not installed, or fails.
+/// Returns an error if the agent is not installed or fails.
 pub async fn targets(device: &FenceDevice, secrets: &Secrets) -> Result<Targets, String> {
     let traits = describe(&device.agent).await?;
     match device::host_check(device, &traits) {

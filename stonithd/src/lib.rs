@@ -1,8 +1,9 @@
-//! The fencer: makes sure that a node is off before its resources start elsewhere.
+//! The fencer, which ensures that a node is off before its resources start elsewhere.
 //!
-//! [`core`] decides which device acts, on which node, in which order, and keeps the history.
-//! [`agent`] and [`runner`] run the fence agents, and [`coverage`] checks devices for tools. The fencer is a part of the node daemon and not of the executor, so
-//! that a hanging executor cannot prevent a fencing.
+//! [`core`] selects the devices and the nodes that run them, and keeps the history. [`agent`] and
+//! [`runner`] run the fence agents, and [`coverage`] checks devices for tools. The fencer is part
+//! of the node daemon rather than the executor, so that a hanging executor cannot prevent a
+//! fencing.
 
 pub mod agent;
 pub mod core;

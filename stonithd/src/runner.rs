@@ -1,11 +1,11 @@
-//! Runs an agent that acts on a node in a process that outlives the node daemon.
+//! Runs a fence agent under a helper process, the *runner*, that outlives the node daemon.
 //!
-//! If the node daemon restarts meanwhile, its next incarnation finds the run and waits for the result. It therefore
-//! neither fences the node a second time nor gives it resources while the agent may still strike.
+//! If the node daemon restarts, it finds the run and waits for the result. It therefore neither
+//! fences the target twice nor gives it resources while the agent may still act.
 //!
-//! A run is the file `RUN.call` in a runtime directory. The runner has that file as its standard input, and so holds
-//! its lock until it exits. It writes the result to `RUN.result` and to its standard output. Removing `RUN.call`
-//! stops the agent.
+//! Each run has a file `RUN.call` in a runtime directory. That file is the runner's standard input,
+//! so the runner holds its lock until it exits. The runner writes the result to `RUN.result` and to
+//! its standard output. Removing `RUN.call` stops the agent.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -23,16 +23,16 @@ use tokio::process::{Child, Command};
 use crate::agent;
 use crate::core::{AgentCall, CallOrigin};
 
-/// The role under which the program is a runner.
+/// The subcommand that starts a runner.
 pub const ROLE: &str = "fence-runner";
 
 /// The interval at which the files of a run are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// A runner that is still there this long after its agent's timeout has hung.
+/// The time after the agent's timeout at which a runner is considered hung.
 const GRACE: Duration = Duration::from_secs(4);
 
-/// A result that is older than this is not inherited: the cluster has moved on.
+/// The maximum age of a result that a restarted node daemon still uses.
 const RESULT_MAX_AGE: Duration = Duration::from_secs(60);
 
 type AgentResult = Result<String, String>;
@@ -53,11 +53,11 @@ impl Run {
         self.call_file.with_extension("result")
     }
 
-    /// Runs the agent under a runner until it ends or `stop` completes. If no runner can be started, for example
-    /// because `/run` is full, the agent runs as a child of this process.
+    /// Runs the agent under a runner until it exits or `stop` completes. If no runner can be
+    /// started, for example because `/run` is full, the agent runs as a child of this process.
     ///
     /// # Errors
-    /// The agent failed or could not be run.
+    /// Returns an error if the agent fails or cannot be started.
     pub async fn start(
         self,
         call: AgentCall,
@@ -77,10 +77,10 @@ impl Run {
         self.supervise(call.timeout_ms, result, stop).await
     }
 
-    /// Waits for a runner that an earlier incarnation of the node daemon started.
+    /// Waits for a runner that was started before the node daemon restarted.
     ///
     /// # Errors
-    /// The agent failed, or its runner left no result.
+    /// Returns an error if the agent fails or its runner leaves no result.
     pub async fn resume(self, timeout_ms: u64, stop: impl Future<Output = ()>) -> AgentResult {
         let result = async {
             let call = File::open(&self.call_file).ok()?;
@@ -135,12 +135,12 @@ impl Run {
     }
 }
 
-/// A run that an earlier incarnation of the node daemon started.
+/// A run that was started before the node daemon restarted.
 #[derive(Debug)]
 pub struct Inherited {
     /// The number of the run.
     pub run: u64,
-    /// The fencing for which it runs.
+    /// The fencing to which the run belongs.
     pub origin: CallOrigin,
     /// The timeout of the agent.
     pub timeout_ms: u64,
@@ -169,7 +169,7 @@ pub fn inherit(paths: &Paths) -> Vec<Inherited> {
     numbers.filter_map(inherit).collect()
 }
 
-/// The runner's process. Its only argument is the path of the call file, which is also its standard input.
+/// The entry point of the runner process. `call_file` must also be its standard input.
 pub fn main(call_file: &Path) -> ExitCode {
     exec::daemon::reset_signals();
     if serve(call_file).is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
@@ -188,7 +188,8 @@ fn serve(call_file: &Path) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let result = runtime.block_on(agent::run(call, &Secrets::below(paths.secrets_dir()), stop));
     let result = serde_json::to_vec(&result)?;
-    // One copy is enough: the pipe is broken if the node daemon has ended, and the file fails if /run is full.
+    // Either copy of the result is enough. The pipe fails if the node daemon has exited, and the
+    // file fails if `/run` is full.
     let run = Run { call_file: call_file.to_owned() };
     let stored = is_wanted().then(|| files::replace(&run.result_file(), &result, Keeping::RUNTIME));
     io::stdout().write_all(&result).and_then(|()| io::stdout().flush()).or(stored.unwrap_or(Ok(())))

@@ -1,4 +1,4 @@
-//! `pcs resource agent`, with the agent of `docs/agent-authors.md`.
+//! Tests `pcs resource agent` with the example agent in `docs/agent-authors.md`.
 
 use std::os::unix::fs::PermissionsExt as _;
 
@@ -6,7 +6,7 @@ use crate::home::Home;
 
 const PAGE: &str = include_str!("../../docs/agent-authors.md");
 
-/// Returns the script in the page.
+/// Returns the example script in `PAGE`.
 fn script() -> &'static str {
     PAGE.split("```sh\n").nth(1).and_then(|rest| rest.split("```").next()).expect("a script")
 }
@@ -17,7 +17,8 @@ fn install(home: &Home, script: &str) {
     std::fs::set_permissions(file, std::fs::Permissions::from_mode(0o755)).expect("a mode");
 }
 
-/// Tells whether this machine gives hosts of their own, and fails where it must.
+/// Returns `true` if this machine can create namespace-based test hosts. Panics if it cannot and
+/// `SYSTOLE_NO_SKIPS` is set.
 fn has_hosts() -> bool {
     let missing = match lab::enter::check() {
         Ok(()) if lab::enter::is_root() => return true,
@@ -28,7 +29,7 @@ fn has_hosts() -> bool {
     false
 }
 
-/// Puts `N` in the place of times, which differ, and one blank for several.
+/// Replaces durations with `N` and collapses whitespace.
 fn timeless(text: &str) -> String {
     let line = |line: &str| {
         let words = line.split_whitespace().collect::<Vec<_>>();
@@ -39,7 +40,7 @@ fn timeless(text: &str) -> String {
     text.lines().map(line).collect()
 }
 
-/// Returns the indented block of the page that begins with these words.
+/// Returns the indented block of `PAGE` that starts with `begin`.
 fn block(begin: &str) -> String {
     let mut lines = PAGE.lines().skip_while(|line| !line.trim_start().starts_with(begin));
     let block: Vec<&str> = lines.by_ref().take_while(|line| line.starts_with("    ")).collect();
@@ -100,7 +101,7 @@ fn an_action_runs_in_the_environment_that_the_cluster_gives_it() {
     ] {
         assert!(said.lines().any(|line| line == variable), "{variable} is not in\n{said}");
     }
-    // what the one who types has in the environment is none of the agent's business
+    // The user's environment must not leak to the agent.
     assert!(!said.contains("TZ=") && !said.contains("SYSTOLE_ROOT="), "{said}");
     let first = said.lines().find(|line| line.starts_with("Operation")).unwrap_or_default();
     assert!(first.starts_with("Operation monitor for c (ocf:mine:Clock) returned 7 (not running)"));
@@ -132,6 +133,6 @@ fn what_cannot_be_tested_is_refused() {
         let said = home.bare(line);
         assert!(said.contains(wanted) && said.ends_with("exit 1\n"), "{line}: {said}");
     }
-    // the list of agents has a similar name
+    // `resource agents` is a different command with a similar name.
     assert_eq!(home.bare("resource agents ocf:test"), "Address\n");
 }

@@ -1,9 +1,10 @@
-//! What `pcs` makes of the metadata of agents, and how it asks a stand-in of Pacemaker's `crm_resource` for it.
+//! Tests how `pcs` fetches and interprets agent metadata, using a mock of Pacemaker's
+//! `crm_resource`.
 
 use crate::borderline::CLOSING;
 use crate::home::Home;
 
-/// A stand-in that knows one agent, writes down what it is asked, and objects to a parameter.
+/// A mock `crm_resource` that knows one agent, logs its arguments, and rejects one parameter.
 const STAND_IN: &str = r#"#!/bin/sh
 echo "$*" >> asked
 case $1 in

@@ -1,5 +1,5 @@
-//! What `crm_resource` has agents do by hand, and the digests of what they are given. What is expected was taken
-//! from Pacemaker 2.1.5.
+//! Tests running agents manually with `crm_resource`, and parameter digests. The expected output
+//! comes from Pacemaker 2.1.5.
 
 use super::home::Home;
 
@@ -11,7 +11,7 @@ fn home() -> Home {
     home
 }
 
-/// The answer without what the test's agent prints whatever it is asked.
+/// Runs `crm_resource` and strips the metadata that the test agent always prints.
 fn said(home: &Home, words: &str) -> String {
     let text = home.tool(&format!("crm_resource {words}"), &[]);
     match (text.find("<resource-agent"), text.find("</resource-agent>\n")) {
@@ -86,7 +86,7 @@ fn a_check_in_xml_has_the_reason() {
 #[test]
 fn digests_tell_what_a_change_of_parameters_would_be() {
     let home = home();
-    // md5 of ` <parameters ip="10.0.0.1" nic="e0"/>` and a new line
+    // This is the MD5 of ` <parameters ip="10.0.0.1" nic="e0"/>` followed by a newline.
     let own = "3a79efdcd955678f2862646baaadd40e";
     assert_eq!(
         said(&home, "--digests -r addr -N ser1"),
@@ -133,7 +133,7 @@ fn why_a_resource_does_not_run_is_told_in_xml_too() {
 fn cibadmin_shows_ids_and_takes_an_xpath_for_all_it_is_told() {
     let home = home();
     assert_eq!(home.tool("cibadmin -Q --xpath //primitive -e -n", &[]), "addr\n");
-    // an XPath says what goes, whatever XML stands beside it
+    // The XPath selects the element to delete, and the `-X` argument is ignored.
     let line = "cibadmin --delete --xpath //primitive[@id='addr'] -X <node~id='9'/>";
     assert_eq!(home.tool(line, &[]), "");
     assert!(!home.document().contains("addr"));

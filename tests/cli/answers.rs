@@ -1,8 +1,8 @@
-//! Answers that once misled a careful reader: each says what is so, why, and which command helps.
+//! Tests that easily misread messages state the facts, the reason and a command that helps.
 
 use crate::home::Home;
 
-/// A cluster of two nodes in which `web` failed as often as `COUNT` says on `ser1`.
+/// Returns a two-node cluster in which `web` has the fail count `count` on `ser1`.
 fn failed(count: &str) -> Home {
     let home = Home::new();
     home.quietly(&[
@@ -92,7 +92,7 @@ fn of_equal_nodes_the_one_is_named_against_which_the_reason_holds() {
         state(2),
         state(3)
     ));
-    // n1 has `a` already
+    // `a` is already placed on n1.
     let said = home.pcs("resource explain b");
     assert!(said.contains("n2 and n3 have equal scores; n2 comes first by its name"), "{said}");
 }

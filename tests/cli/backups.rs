@@ -1,4 +1,4 @@
-//! `pcs config`: former documents, archives, and the commands that would make all there is.
+//! Tests `pcs config`: checkpoints, backups and exporting the configuration as commands.
 
 use crate::home::Home;
 
@@ -89,7 +89,7 @@ fn a_backup_holds_the_keys_and_is_for_its_owner_only() {
         "Error: 'all.tar.bz2' already exists, use --force to overwrite\nexit 1\n"
     );
     assert_eq!(home.host("config backup all --force"), "");
-    // its nodes have to be known before anything is touched
+    // The backup's nodes must be authenticated before anything is changed.
     assert_eq!(
         home.host("config restore all.tar.bz2"),
         "Warning: the users in 'uidgid.d' of the backup are not restored, add them with 'pcs cluster uidgid add'\nError: Host 'ser1' is not known to pcs, try to authenticate the host using 'pcs host auth ser1' command\nexit 1\n"
@@ -127,7 +127,7 @@ fn exported_commands_make_the_same_configuration_again() {
     let commands = home.pcs("config export");
     let again = Home::new();
     for command in commands.replace("\\\n", " ").split(";\n") {
-        // quoted words are for a shell
+        // The exported commands use shell quoting.
         let done = again.shell(command);
         assert!(!done.contains("Error"), "{command}: {done}");
     }

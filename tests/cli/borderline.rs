@@ -1,11 +1,11 @@
-//! Commands at the border of what is right, each found by running an installed pcs beside ours (`tests/compare/pcs`).
+//! Edge cases that were found by comparing with an installed pcs (`tests/compare/pcs`).
 
 use crate::home::Home;
 
-/// How several errors end.
+/// The line that pcs prints after a list of errors.
 pub(crate) const CLOSING: &str = "Error: Errors have occurred, therefore pcs is unable to continue";
 
-/// Returns a home with addresses of these names as resources.
+/// Returns a test directory with one `Address` resource per name.
 pub(crate) fn addresses(names: &[&str]) -> Home {
     let home = Home::new();
     for (name, number) in names.iter().zip(1..) {
@@ -14,7 +14,7 @@ pub(crate) fn addresses(names: &[&str]) -> Home {
     home
 }
 
-/// Returns a home with a resource alone, one in a group and a promotable clone.
+/// Returns a test directory with a standalone resource, a grouped resource and a promotable clone.
 pub(crate) fn home() -> Home {
     let home = addresses(&["A", "B", "C"]);
     home.quietly(&["resource group add G B", "tag create T A B"]);
@@ -22,7 +22,7 @@ pub(crate) fn home() -> Home {
     home
 }
 
-/// Runs commands that are refused; each must say this and leave the document as it is.
+/// Asserts that each command fails with the given message and leaves the CIB unchanged.
 pub(crate) fn refused(home: &Home, cases: &[(&str, &str)]) {
     for (line, text) in cases {
         let before = home.read("cib.xml");

@@ -1,4 +1,4 @@
-//! Alerts and access lists at the border of what is right, each found by running an installed pcs beside ours.
+//! Edge cases of alerts and ACLs that were found by comparing with an installed pcs.
 
 use crate::borderline::{CLOSING, refused};
 use crate::home::Home;

@@ -1,10 +1,10 @@
-//! Bundles, alerts, access lists and defaults at the border of what is right, each found by running an installed
-//! pcs beside ours (`tests/compare/pcs`).
+//! Edge cases of bundles, alerts, ACLs and defaults that were found by comparing with an installed
+//! pcs (`tests/compare/pcs`).
 
 use crate::borderline::{CLOSING, refused};
 use crate::home::Home;
 
-/// A home with a bundle that holds a resource and one that is empty.
+/// Returns a test directory with a bundle that holds a resource and an empty bundle.
 fn bundles() -> Home {
     let home = Home::new();
     home.quietly(&[

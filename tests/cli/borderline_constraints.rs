@@ -1,4 +1,5 @@
-//! Constraints at the border of what is right, each found by running an installed pcs beside ours (`tests/compare/pcs`).
+//! Edge cases of constraints that were found by comparing with an installed pcs
+//! (`tests/compare/pcs`).
 
 use crate::borderline::{CLOSING, home, refused};
 
@@ -7,7 +8,7 @@ fn what_is_wrong_first_is_said_first() {
     refused(
         &home(),
         &[
-            // a misspelt action is a resource that is not there
+            // A misspelled action is parsed as a resource name.
             ("constraint order A then begin B", "Error: Resource 'begin' does not exist"),
             (
                 "constraint order start B then promote B",
@@ -78,7 +79,7 @@ fn constraints_of_other_tools_are_shown_and_deleted_as_our_own() {
         "Location Constraints:\n  Node: ser1\n    Preferred by:\n      resource 'C-clone' with score 9\n"
     );
     assert_eq!(home.pcs("constraint ref C"), "Resource: C\n  c\n");
-    // a rule in a rule can't go alone
+    // A nested rule cannot be deleted on its own.
     refused(
         &home,
         &[(

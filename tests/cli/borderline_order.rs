@@ -1,5 +1,5 @@
-//! What is wrong is told in the order an installed pcs tells it (`tests/compare/pcs`): who would mend it goes by the first
-//! line.
+//! Tests that errors appear in the same order as in an installed pcs (`tests/compare/pcs`), because
+//! users act on the first one.
 
 use crate::borderline::{CLOSING, addresses, refused};
 use crate::home::Home;
@@ -182,7 +182,7 @@ fn a_monitor_of_another_depth_is_another_monitor() {
             "Error: operation monitor already specified for A, use --force to override:\nmonitor interval=77 OCF_CHECK_LEVEL=5 (A-monitor-interval-77)",
         )],
     );
-    // the first one of that name is meant, and none may have the interval of another
+    // The update applies to the first `monitor`, which must not get the interval of another one.
     refused(
         &home,
         &[(

@@ -1,4 +1,5 @@
-//! Rules that say what cannot be, each as an installed pcs judges them (`tests/compare/pcs`).
+//! Tests that invalid rules are rejected in the same way as by an installed pcs
+//! (`tests/compare/pcs`).
 
 use crate::borderline::{CLOSING, refused};
 use crate::home::Home;

@@ -1,4 +1,5 @@
-//! Programs that drive pcs read the second line of its version; each capability there has a command that shows it.
+//! Tests that each capability listed by `pcs --version --full` has a working command. Programs that
+//! drive pcs read that list.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +7,8 @@ use pcs_cli::CAPABILITIES;
 
 use crate::home::Home;
 
-/// Commands on a document, and the capabilities that they show; `~` is a space inside a word.
+/// Commands that work on a CIB file, with the capabilities that they demonstrate. `~` stands for a
+/// space within an argument.
 const ON_A_DOCUMENT: &[(&str, &str)] = &[
     ("acl enable", "pcmk.acl.enable-disable"),
     ("acl group create G", "pcmk.acl.group"),
@@ -172,7 +174,8 @@ const ON_A_DOCUMENT: &[(&str, &str)] = &[
     ("resource manage T", "pcmk.resource.manage-unmanage.tag"),
 ];
 
-/// Commands about hosts that nobody knows: they get as far as that.
+/// Commands that need no CIB file or that involve unknown hosts, with the capabilities that they
+/// demonstrate.
 const ABOUT_HOSTS: &[(&str, &str)] = &[
     ("property defaults", "pcmk.properties.cluster.defaults"),
     (
@@ -249,7 +252,7 @@ const ABOUT_HOSTS: &[(&str, &str)] = &[
     ("cluster config update totem token=6000 --request-timeout=5", "pcs.request-timeout"),
 ];
 
-/// What a command says that is not there, or does nothing yet.
+/// Output fragments that indicate a missing or unimplemented command.
 const ABSENT: [&str; 5] =
     ["Usage: ", "is not supported in this command", "not recognized", " yet", "invalid "];
 
@@ -270,7 +273,7 @@ fn each_capability_has_a_command_that_shows_it() {
     assert!(absent.is_empty(), "{}", absent.join("\n"));
     let all = ON_A_DOCUMENT.iter().chain(ABOUT_HOSTS);
     let mut shown: BTreeSet<&str> = all.flat_map(|(_, names)| names.split(' ')).collect();
-    // every command on the document above has shown this one
+    // Every command that ran with `-f` demonstrates this capability.
     shown.insert("pcs.cfg-in-file.cib");
     assert_eq!(shown.into_iter().collect::<Vec<_>>(), CAPABILITIES);
 }

@@ -1,9 +1,10 @@
-//! Clones, groups and the tags and constraints about them.
+//! Tests clones and groups, and the tags and constraints that refer to them.
 
 use crate::borderline::CLOSING;
 use crate::home::Home;
 
-/// A group in a tag of its own that constraints name, a cloned group of one, and clones that can't be promoted.
+/// A CIB with a tagged and constrained group, a clone of a one-member group, and clones that cannot
+/// be promoted.
 const DOCUMENT: &str = r#"<cib admin_epoch="0" epoch="1" num_updates="0" validate-with="pacemaker-3.9">
 <configuration><crm_config/><nodes/><resources>
 <primitive id="web" class="ocf" provider="test" type="Address"/>
@@ -60,7 +61,7 @@ fn a_member_that_leaves_its_clone_empty_takes_the_constraints_of_the_clone_along
 #[test]
 fn a_clone_is_not_asked_for_what_its_agent_cannot_do() {
     let home = home();
-    // by this version of the standard an agent names all that it can do
+    // An OCF 1.1 agent must advertise every action that it supports.
     let agent = "ocf/resource.d/test/Address";
     let text = home.read(agent).replace("<shortdesc>", "<version>1.1</version><shortdesc>");
     home.write(agent, &text);

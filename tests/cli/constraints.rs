@@ -1,4 +1,4 @@
-//! Constraints.
+//! Tests `pcs constraint`.
 
 use crate::home::Home;
 

@@ -1,8 +1,8 @@
-//! `pcs export` and `pcs apply`.
+//! Tests `pcs export` and `pcs apply`.
 
 use crate::home::Home;
 
-/// A configuration with something in most sections.
+/// Returns a test directory whose CIB has content in most sections.
 fn furnished() -> Home {
     let home = Home::new();
     for line in [
@@ -22,7 +22,7 @@ fn furnished() -> Home {
     home
 }
 
-/// The document without the counter that every change raises, an element a line.
+/// Returns the CIB without its `epoch`, with one element per line.
 fn content(home: &Home) -> String {
     let text = home.document().replace("><", ">\n<");
     let at = text.find(" epoch=").expect("a counter");

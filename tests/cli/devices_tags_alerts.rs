@@ -1,4 +1,4 @@
-//! Fence devices, tags, alerts, access control, the document as a whole.
+//! Tests fence devices, tags, alerts, ACLs and commands on the whole CIB.
 
 use crate::home::Home;
 

@@ -1,4 +1,4 @@
-//! Load balancers in a document.
+//! Tests `pcs director`, which configures load balancers.
 
 use crate::home::Home;
 
@@ -15,7 +15,7 @@ fn a_director_and_its_address_are_resources_of_one_group() {
         "pcs director create web 10.0.0.100:80 server=10.0.0.11 server=10.0.0.12,weight=2 check=http:/health \
          forward=nat scheduler=wlc\n"
     );
-    // another service on the same address
+    // Add a second service on the same address.
     home.quietly(&["director create tls 10.0.0.100:443 server=10.0.0.11"]);
     assert_eq!(home.pcs("resource group list"), "web-group: web tls web-ip\n");
     let said = home.pcs("director delete web");
@@ -103,7 +103,7 @@ fn an_update_that_would_stop_the_service_is_refused() {
     let said = home.pcs("resource update web check=tpc");
     assert!(said.contains("`tpc` is no check") && said.contains("exit 1"), "{said}");
     assert_eq!(home.document(), before);
-    // a broken director is no reason to hide the others
+    // A misconfigured director must not hide the status of the others.
     home.pcs("resource update web check=tpc --force");
     let said = home.pcs("director status");
     assert!(said.contains("its parameters are wrong: check: `tpc` is no check"), "{said}");

@@ -1,8 +1,8 @@
-//! The commands that the pages under `docs` tell people to type.
+//! Tests the example commands in `docs` and in the help texts.
 
 use crate::home::Home;
 
-/// Commands that change a configuration, and nothing else when they get a file.
+/// Commands that only change the CIB, so they have no other effect when run with `-f`.
 const ON_FILES: [&str; 7] = [
     "alert",
     "constraint",
@@ -30,7 +30,7 @@ const HELPFUL: [&str; 13] = [
     "resource cleanup",
 ];
 
-/// Returns the commands of a page, with their continued lines.
+/// Returns the commands in a documentation page, with continuation lines joined.
 fn commands(page: &str) -> Vec<String> {
     let is_wanted = |line: &&str| {
         let command = line.trim_start().strip_prefix("pcs ");
@@ -52,7 +52,8 @@ fn what_the_pages_say_is_understood() {
         }
         let home = Home::new();
         for line in commands(&std::fs::read_to_string(&path).expect("a page")) {
-            // this host may not have the agents and nodes of an example; that is no fault of the page
+            // Only check for syntax errors, because this host may lack the example's agents and
+            // nodes.
             let said = home.shell(&line);
             for fault in ["Usage: pcs", "is not a valid", "not supported", "nknown option"] {
                 assert!(!said.contains(fault), "{}: {line}\n{said}", path.display());

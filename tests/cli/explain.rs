@@ -1,4 +1,4 @@
-//! `pcs resource explain`, on a file and on a saved input.
+//! Tests `pcs resource explain` on a CIB file and on a saved scheduler input.
 
 use crate::home::Home;
 
@@ -9,7 +9,7 @@ operation_key="IP_start_0" call-id="2" rc-code="0" op-status="0" interval="0" ex
 transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state>
 <node_state id="2" uname="ser2" in_ccm="true" crmd="online" join="member" expected="member"/></status>"#;
 
-/// Two nodes that are online, and an address that runs on the first.
+/// Returns a cluster with two online nodes and an address that runs on the first.
 fn running() -> Home {
     let home = Home::new();
     home.quietly(&[
@@ -91,7 +91,7 @@ fn what_is_not_there_is_named() {
     );
 }
 
-/// Commands in a document with what they print, both indented by four spaces.
+/// Extracts each command and its expected output from the indented blocks of a documentation page.
 fn examples(document: &str) -> Vec<(String, String)> {
     let mut found: Vec<(String, String)> = Vec::new();
     let mut is_open = false;

@@ -1,4 +1,4 @@
-//! Files of a host that commands keep: users, booth, the other site, certificates.
+//! Tests commands that manage files on a host: users, booth, the recovery site and certificates.
 
 use crate::home::Home;
 

@@ -1,4 +1,4 @@
-//! Files given with `-f` and `--corosync_conf` stay the same files.
+//! Tests that files passed with `-f` and `--corosync_conf` are modified in place.
 
 use std::os::unix::fs::MetadataExt as _;
 
@@ -34,11 +34,11 @@ fn a_given_file_is_changed_where_it_is() {
 fn a_text_that_does_not_fit_leaves_the_old_one() {
     let home = Home::new();
     let before = home.document();
-    // a limit for the size of files stands for a disk that is full
+    // A file size limit simulates a full disk.
     let said = home.shell(&format!("ulimit -f 1; trap '' XFSZ; pcs {CREATE}"));
     assert!(said.contains("`cib.xml` can't be written: File too large"), "{said}");
     assert_eq!(home.document(), before);
-    // the same limit ends a process that does not ignore its signal
+    // Without the trap, the limit kills the process with `SIGXFSZ`.
     home.shell(&format!("ulimit -f 1; pcs {CREATE}"));
     assert_eq!(home.document(), before);
 }

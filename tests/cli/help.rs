@@ -1,4 +1,4 @@
-//! Help, completion, the manual, and states that are shown again and again or as JSON.
+//! Tests help, shell completion, the manual page, `--watch` and JSON status output.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::Command;
@@ -18,7 +18,7 @@ fn help_fits_a_screen_and_each_command_has_its_own() {
     );
     assert_eq!(home.host("quorum expected-votes --help"), home.host("help quorum expected-votes"));
     assert_eq!(home.host("nonsense help"), home.host("nonsense"), "a word that is no area");
-    // nothing is coloured where nobody sees it
+    // Output that does not go to a terminal has no colors.
     assert!(!home.host("nonsense").contains('\u{1b}') && !home.pcs("status").contains('\u{1b}'));
 }
 
@@ -58,7 +58,7 @@ fn the_words_that_may_come_next_are_offered() {
         ("--bogus resource nonsense x", ""),
         ("-f missing.xml resource enable ", ""),
     ] {
-        // a word that is empty is one, too
+        // A trailing space starts a new, empty argument.
         let last = if typed.ends_with(' ') { " ''" } else { "" };
         let line =
             format!("{} completion answer -- {typed}{last}", crate::program::path() + " pcs");
@@ -69,8 +69,8 @@ fn the_words_that_may_come_next_are_offered() {
     }
 }
 
-/// Runs a script in a shell with `pcs` in its path. None where there is no such shell; in CI there
-/// is, so that nothing goes unnoticed.
+/// Runs a script in a shell with `pcs` in `PATH`. Returns `None` if the shell is not installed,
+/// except in CI, where it is required.
 fn in_shell(home: &Home, shell: &[&str], script: &str) -> Option<String> {
     let links = home.path("bin");
     std::fs::create_dir_all(&links).expect("a directory for links");
@@ -128,7 +128,7 @@ fn fish_completes_from_the_document_and_from_agents() {
     );
 }
 
-/// What stands in zsh's line after a tabulator, as a person at a terminal would see it.
+/// Checks the zsh command line after the user presses Tab in a terminal.
 #[test]
 fn zsh_completes_what_a_person_types_at_a_terminal() {
     let home = Home::new();
@@ -136,7 +136,7 @@ fn zsh_completes_what_a_person_types_at_a_terminal() {
         ("pcs -f cib.xml node stan", "pcs -f cib.xml node standby "),
         ("pcs -f cib.xml node standby s", "pcs -f cib.xml node standby ser"),
         ("pcs resource create A ocf:test:Ad", "pcs resource create A ocf:test:Address "),
-        // a value goes on behind the mark
+        // No space is added after `=`, because a value follows.
         ("pcs property set no-quorum", "pcs property set no-quorum-policy="),
     ] {
         let script = format!(
@@ -160,7 +160,7 @@ fn the_manual_is_written_where_it_is_wanted() {
     assert_eq!(home.tool("install-manual man", &[]), "");
     let page = home.read("man/man8/pcs.8");
     assert!(page.contains("\\fBconfig checkpoint restore\\fR <number>\n"), "{page}");
-    // where there is a reader, it finds nothing to complain about
+    // If `man` is installed, it must render the page without warnings.
     let read = Command::new("man")
         .args(["-l", "man/man8/pcs.8"])
         .current_dir(home.path("."))
@@ -171,14 +171,14 @@ fn the_manual_is_written_where_it_is_wanted() {
     }
 }
 
-/// A machine without a program for it has no say.
+/// An extension that turns the output of a placeholder `man` into an error.
 trait FilterMissing {
     fn filter_missing(self) -> Self;
 }
 
 impl FilterMissing for std::io::Result<std::process::Output> {
     fn filter_missing(self) -> Self {
-        // minimal images have a `man` that only says that it was taken away
+        // Minimal images have a `man` stub that only prints that it was removed.
         self.and_then(|output| {
             let said = String::from_utf8_lossy(&output.stdout).into_owned();
             if output.status.success() && said.contains("NAME") {

@@ -1,10 +1,10 @@
-//! A directory with a document and an agent, and `pcs` running in it.
+//! A test fixture that runs `pcs` in a temporary directory with a CIB and an agent.
 
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// A document with two nodes and nothing else.
+/// A CIB with two nodes and no resources.
 const EMPTY: &str = r#"<cib admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" validate-with="pacemaker-3.9">
   <configuration>
     <crm_config>
@@ -23,7 +23,7 @@ const EMPTY: &str = r#"<cib admin_epoch="0" epoch="1" num_updates="0" have-quoru
 </cib>
 "#;
 
-/// An agent that only describes itself.
+/// A minimal resource agent that prints its metadata.
 const AGENT: &str = r#"#!/bin/sh
 case $1 in
 promote) echo "what is $1?" >&2; exit 3 ;;
@@ -42,16 +42,16 @@ case $1 in validate-all)
 esac
 "#;
 
-/// Counts directories, so that tests at the same time have one each.
+/// A counter that gives each concurrent test its own directory.
 static NUMBER: AtomicU32 = AtomicU32::new(0);
 
-/// A directory that goes with its test.
+/// A temporary test directory that is removed on drop.
 pub(crate) struct Home {
     directory: PathBuf,
 }
 
 impl Home {
-    /// Makes a directory with a document and the agent `ocf:test:Address`.
+    /// Creates a directory with a CIB and the agent `ocf:test:Address`.
     pub(crate) fn new() -> Self {
         use std::os::unix::fs::PermissionsExt as _;
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
@@ -66,31 +66,30 @@ impl Home {
         home
     }
 
-    /// Runs `pcs -f cib.xml` with these words; returns what it printed and how it ended, and
-    /// nothing for an end without a word.
+    /// Runs `pcs -f cib.xml` with the given arguments. Returns its output, followed by `exit N` if
+    /// it failed.
     pub(crate) fn pcs(&self, line: &str) -> String {
         self.run(&format!("pcs -f cib.xml {line}"), &[])
     }
 
-    /// Runs `pcs` with these words and without a document of its own.
+    /// Runs `pcs` without `-f`.
     pub(crate) fn bare(&self, line: &str) -> String {
         self.run(&format!("pcs {line}"), &[])
     }
 
-    /// Runs a tool on the document in the same way, as an agent would: by its name and with
-    /// variables in its environment.
+    /// Runs a tool on `cib.xml` with the given environment variables, as an agent would.
     pub(crate) fn tool(&self, line: &str, variables: &[(&str, &str)]) -> String {
         let mut all = vec![("CIB_file", "cib.xml")];
         all.extend(variables);
         self.run(line, &all)
     }
 
-    /// Runs `pcs` as on a host whose files are below this directory, where no daemon runs.
+    /// Runs `pcs` as if on a host whose root is this directory and on which no daemon runs.
     pub(crate) fn host(&self, line: &str) -> String {
         self.run(&format!("pcs {line}"), &[])
     }
 
-    /// Runs a line that a shell would, with `pcs` for `pcs -f cib.xml`.
+    /// Runs a shell command in which `pcs` stands for `pcs -f cib.xml`.
     pub(crate) fn shell(&self, line: &str) -> String {
         let program = crate::program::path();
         let done = Command::new("/bin/sh")
@@ -104,7 +103,7 @@ impl Home {
         text
     }
 
-    /// Starts `pcs -f cib.xml` with these words, with pipes to its ends.
+    /// Starts `pcs -f cib.xml` with the given arguments and a piped standard output.
     pub(crate) fn spawn(&self, line: &str) -> std::process::Child {
         Command::new(crate::program::path())
             .args(["pcs", "-f", "cib.xml"])
@@ -133,12 +132,12 @@ impl Home {
         std::fs::read_to_string(self.directory.join(name)).expect("a file")
     }
 
-    /// Says whether a file is there.
+    /// Returns `true` if the file exists in this directory.
     pub(crate) fn has(&self, name: &str) -> bool {
         self.directory.join(name).exists()
     }
 
-    /// Puts another document in place.
+    /// Replaces the CIB.
     pub(crate) fn put(&self, document: &str) {
         std::fs::write(self.directory.join("cib.xml"), document).expect("a document");
     }
@@ -166,14 +165,14 @@ impl Home {
         text
     }
 
-    /// Runs commands that must say nothing and succeed.
+    /// Asserts that each command succeeds without output.
     pub(crate) fn quietly(&self, lines: &[&str]) {
         for line in lines {
             assert_eq!(self.pcs(line), "", "pcs {line}");
         }
     }
 
-    /// Returns the document.
+    /// Returns the CIB.
     pub(crate) fn document(&self) -> String {
         std::fs::read_to_string(self.directory.join("cib.xml")).expect("a document")
     }
@@ -181,15 +180,15 @@ impl Home {
 
 impl Drop for Home {
     fn drop(&mut self) {
-        // what is left in the temporary directory harms nobody
+        // Leftover files in the temporary directory are harmless.
         let _left = std::fs::remove_dir_all(&self.directory);
     }
 }
 
-/// Writes a file, and waits until no process has it open for writing.
+/// Writes a file and waits until no process has it open for writing.
 ///
-/// A child that another test has just forked holds a copy of the descriptor until its `exec`, and a program in that
-/// file could not be run meanwhile.
+/// A child that another test has just forked holds a copy of the descriptor until its `exec`.
+/// Executing the file during that time would fail with `ETXTBSY`.
 fn write_closed(path: &std::path::Path, text: &str) {
     let mut file = std::fs::File::create(path).expect("a file");
     file.lock().expect("a lock");

@@ -1,4 +1,4 @@
-//! `pcs import`. What each kind of file becomes is in `import/tests/samples`.
+//! Tests `pcs import`. The expected result for each file type is in `import/tests/samples`.
 
 use crate::home::Home;
 
@@ -24,7 +24,7 @@ fn the_files_of_a_directory_become_commands_that_are_a_script() {
     );
     assert!(printed.contains("#   ha.d/authkeys: the cluster makes its own key"), "{printed}");
     assert!(!printed.contains("geheim") && !printed.contains("exit "), "{printed}");
-    // the commands for a configuration, as a shell runs them
+    // Run the printed configuration commands in a shell.
     let (_, commands) = printed.split_once("# Settings of the whole").expect("commands");
     let commands = format!("#{commands}");
     home.write("commands", &commands);
@@ -38,7 +38,7 @@ fn the_files_of_a_directory_become_commands_that_are_a_script() {
     let applied = heartbeat();
     let said = applied.pcs("import ha.d --apply");
     assert!(said.starts_with("Configured by "), "{said}");
-    // one change instead of many, and the same configuration
+    // `--apply` produces the same configuration in a single change.
     let content = |text: &str| text.split_once("<configuration").map(|(_, rest)| rest.to_owned());
     assert_eq!(content(&applied.document()), content(&typed));
 }
@@ -216,7 +216,7 @@ fn files_that_one_includes_are_read_from_their_folder() {
     );
 }
 
-/// Returns the configuration without the version of the document.
+/// Returns the CIB without its version attributes.
 fn configuration(home: &Home) -> String {
     home.document().split_once("<configuration").expect("a configuration").1.to_owned()
 }
@@ -271,7 +271,7 @@ fn a_refused_command_is_listed_with_its_line_and_not_printed() {
         !printed.contains("\npcs constraint order") && printed.ends_with("exit 1\n"),
         "{printed}"
     );
-    // an agent need not be installed where the commands are only printed
+    // The agent does not have to be installed if the commands are only printed.
     assert!(printed.contains("\npcs resource create elsewhere "), "{printed}");
     let before = home.document();
     assert!(home.pcs("import crm.txt --apply").ends_with("exit 1\n"));

@@ -1,4 +1,4 @@
-//! How the program puts itself in place: links for the names of the tools, manual pages.
+//! Tests the installation of tool links and manual pages.
 
 use std::fs;
 use std::path::Path;
@@ -47,7 +47,7 @@ fn each_link_has_a_manual_page_and_the_internal_commands_have_none() {
     for link in fs::read_dir(home.path().join("bin")).unwrap() {
         let name = link.unwrap().file_name().into_string().unwrap();
         let text = page(&format!("man8/{name}.8")).unwrap();
-        // the heading and the references alone have 12 lines
+        // The heading and the references alone take 12 lines.
         assert!(
             text.lines().count() > 13 && !text.to_lowercase().contains("unknown option"),
             "{name}: {text}"

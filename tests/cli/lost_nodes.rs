@@ -1,8 +1,9 @@
-//! What is said of failures without end, and of what ran on a node that is lost.
+//! Tests the output for infinite fail counts and for resources on a lost node.
 
 use crate::home::Home;
 
-/// One node here, one as `$state`; `db` was started on the second, and failed there for good.
+/// A CIB with one online node and one node in the state `$state`. `db` was started on the second
+/// node and failed there permanently.
 const DOCUMENT: &str = r#"<cib admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" dc-uuid="1" validate-with="pacemaker-3.9">
 <configuration><crm_config/><nodes><node id="1" uname="ann"/><node id="2" uname="bob"/></nodes>
 <resources><primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/></resources><constraints/></configuration>

@@ -1,5 +1,7 @@
-//! `pcs` as people type it and the smaller tools as agents call them, on files in a directory of its own: what it prints, what it leaves
-//! behind, and how it ends. Nothing of this machine is looked at but the program itself.
+//! End-to-end tests of `pcs` and the other tools, which check output, resulting files and exit
+//! status.
+//!
+//! Each test works in its own directory and depends only on the program under test.
 
 mod home;
 mod installing;

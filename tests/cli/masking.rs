@@ -1,4 +1,5 @@
-//! Plans, checkpoints and reports mask secrets; outputs that can be applied again do not.
+//! Tests that plans, checkpoints and reports mask secrets, and that output meant to be applied
+//! again does not.
 
 use super::home::Home;
 
@@ -7,7 +8,7 @@ echo '<resource-agent name="Address"><parameters><parameter name="pin" private="
 <parameter name="password"/></parameters><actions/></resource-agent>'
 "#;
 
-/// Returns a home with two checkpoints, between which three secrets changed.
+/// Returns a test directory with two checkpoints, between which three secrets changed.
 fn home() -> Home {
     let home = Home::new();
     home.write("ocf/resource.d/test/Address", AGENT);

@@ -1,5 +1,5 @@
-//! corosync.conf without a cluster: what `cluster setup`, `quorum update` and `quorum device` make of what
-//! they are asked for.
+//! Tests how `cluster setup`, `quorum update` and `quorum device` edit `corosync.conf` without a
+//! running cluster.
 
 use crate::home::Home;
 
@@ -29,7 +29,7 @@ fn addresses_are_judged_by_link_and_family() {
             "Address '::2' cannot be used in link '0' because the link uses IPv4 addresses",
         ],
     );
-    // corosync's own choice for udp
+    // corosync defaults to IPv4 for the udp transport.
     refused(
         "c n1 addr=::1 transport udp",
         &["Address '::1' cannot be used in link '0' because the link uses IPv4 addresses"],
@@ -98,7 +98,7 @@ fn options_of_links_are_judged_together() {
             "If link option 'mcastaddr' is enabled, link option 'broadcast' must be disabled",
         ],
     );
-    // what changes nothing is not written
+    // An option with its default value is not written.
     let home = Home::new();
     let words = format!("{nodes} transport udp link broadcast=0");
     assert_eq!(home.bare(&format!("cluster setup {words} --corosync_conf=new.conf")), "");

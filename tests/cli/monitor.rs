@@ -1,9 +1,9 @@
-//! `crm_mon` and `crm_resource` on a document with a bundle, a group that runs in part, and a failure.
-//! What is expected was taken from Pacemaker 2.1.5, with the words that 3.0 has for results.
+//! Tests `crm_mon` and `crm_resource` on a CIB with a bundle, a partly active group and a failure.
+//! The expected output comes from Pacemaker 2.1.5, with the result names of 3.0.
 
 use super::home::Home;
 
-/// Two nodes; one of two replicas runs, of a group one of two members.
+/// A two-node CIB in which one of two bundle replicas and one of two group members are running.
 const BOXED: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="8" num_updates="2" admin_epoch="0" have-quorum="1" dc-uuid="1">
   <configuration>
     <crm_config><cluster_property_set id="o">

@@ -1,4 +1,4 @@
-//! `crm_mon --output-as=html`: a page with the lists and colours that Pacemaker 2.1.5 gives it.
+//! Tests that `crm_mon --output-as=html` has the same lists and colors as in Pacemaker 2.1.5.
 
 use super::home::Home;
 

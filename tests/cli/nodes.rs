@@ -1,4 +1,4 @@
-//! Nodes and status.
+//! Tests the node and status commands.
 
 use crate::home::Home;
 
@@ -57,7 +57,7 @@ fn a_node_gets_another_name_wherever_it_is_named() {
     let told = home.pcs("cluster node rename-cib ser2 dora");
     assert!(told.starts_with("Location constraint 'location-A-ser2-10': node updated"), "{told}");
     let document = home.document();
-    // who is a member is for corosync.conf to say
+    // The `<node>` entry keeps its name, because `corosync.conf` defines the members.
     for part in ["uname=\"ser2\"", "node=\"dora\"", "target=\"dora\"", "value=\"dora\""] {
         assert!(document.contains(part), "{part}: {document}");
     }

@@ -1,5 +1,5 @@
-//! Options that Pacemaker's tools take although their help does not show them, or only that of one version.
-//! Agents and scripts write them. What is expected was taken from Pacemaker 2.1.5 and 3.0.0.
+//! Tests undocumented and version-specific options of Pacemaker's tools that agents and scripts
+//! use. The expected output comes from Pacemaker 2.1.5 and 3.0.0.
 
 use crate::home::Home;
 

@@ -1,4 +1,4 @@
-//! What tutorials of ten years teach still works, and says what it is called today.
+//! Tests that deprecated command names still work and mention their replacements.
 
 use crate::home::Home;
 

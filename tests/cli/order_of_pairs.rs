@@ -1,8 +1,9 @@
-//! New attributes stand in the order in which pcs writes them: as they were typed, or sorted by name.
+//! Tests that new attributes are written in the same order as by pcs: either as typed or sorted by
+//! name.
 
 use crate::home::Home;
 
-/// Returns the names of the pairs that a set of the document has, in their order.
+/// Returns the names of the `nvpair` elements in a set, in document order.
 fn names(home: &Home, set: &str) -> Vec<String> {
     let document = cib::parse(&home.document()).expect("a document");
     let set = document.find_id(set).expect("a set");

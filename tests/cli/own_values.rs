@@ -1,5 +1,5 @@
-//! Which of several values counts, and where one is changed: sets with scores and rules, templates, groups, clones.
-//! What is expected was taken from Pacemaker 2.1.5 and 3.0.0.
+//! Tests which value takes effect, and where it is changed, given attribute sets with scores and
+//! rules, templates, groups and clones. The expected output comes from Pacemaker 2.1.5 and 3.0.0.
 
 use crate::home::Home;
 

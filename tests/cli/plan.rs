@@ -1,4 +1,4 @@
-//! `--plan`: what would come of a command, without doing it.
+//! Tests `--plan`, which shows the effects of a command without applying it.
 
 use crate::home::Home;
 
@@ -12,7 +12,8 @@ transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_stat
 operation_key="IP_stop_0" call-id="2" rc-code="0" op-status="0" interval="0" exec-time="500" transition-key="1:1:0:u"
 transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state></status>"#;
 
-/// Two nodes that are online, and an address that runs on the first; it was on the second before.
+/// Returns a cluster with two online nodes and an address that has moved from the second to the
+/// first.
 fn running() -> Home {
     let home = Home::new();
     home.quietly(&["resource create IP ocf:test:Address ip=10.0.0.1 --no-default-ops"]);

@@ -1,4 +1,4 @@
-//! Properties and defaults.
+//! Tests cluster properties and defaults.
 
 use crate::home::Home;
 

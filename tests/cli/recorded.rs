@@ -1,20 +1,21 @@
-//! Commands whose output, exit status and changes of files are those of pcs 0.12 with Pacemaker 3.0: each block of
-//! `recorded/*.txt` begins with `$`, the files it works on, and the command.
+//! Snapshot tests whose output, exit status and file changes match pcs 0.12 with Pacemaker 3.0.
+//! Each block in `recorded/*.txt` starts with `$`, the input files and the command.
 //!
-//! A result that changes on purpose is written anew by `BLESS=1 cargo test --test cli recorded`; read it before you
-//! commit it. To add a command, write its first line, compare with the other pcs (`tests/compare/pcs`), and bless.
+//! After an intended change, update the snapshots with `BLESS=1 cargo test --test cli recorded` and
+//! review them before committing. To add a command, write its first line, compare it with the
+//! original pcs (`tests/compare/pcs`), and run with `BLESS=1`.
 
 use std::path::Path;
 
 use crate::home::Home;
 
-/// Returns the folder of commands and of the files they work on.
+/// Returns the directory with the snapshots and their input files.
 fn folder() -> std::path::PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/recorded")
 }
 
-/// Returns the lines of a file that can be compared: the elements of a document, with sorted attributes, or the lines
-/// as they are.
+/// Normalizes a file for comparison. A CIB yields one line per element with sorted attributes, and
+/// any other file yields its trimmed lines.
 fn lines(text: &str) -> Vec<String> {
     let Ok(document) = cib::parse(text) else {
         return text.lines().map(|line| line.trim().to_owned()).filter(|l| !l.is_empty()).collect();
@@ -29,7 +30,7 @@ fn lines(text: &str) -> Vec<String> {
     configuration.into_iter().flat_map(cib::Element::descendants).map(describe).collect()
 }
 
-/// Returns the lines of `text` that `other` has not.
+/// Returns the lines of `text` that are not in `other`, each prefixed with `mark`.
 fn only(text: &str, other: &str, mark: char) -> String {
     let mut known = lines(other);
     let mut left = String::new();
@@ -42,13 +43,13 @@ fn only(text: &str, other: &str, mark: char) -> String {
     left
 }
 
-/// Runs a command on fresh copies of its files; returns all that came of it.
+/// Runs a command on fresh copies of its input files. Returns its output and the file changes.
 fn result(first: &str) -> String {
     let home = Home::new();
     let (files, command) = first.split_once(" | ").expect("files, a bar and a command");
     let mut line = String::new();
     for name in files.split_whitespace().filter(|name| *name != "-") {
-        // a file that is not there is one that the command makes
+        // A missing file is one that the command creates.
         if let Ok(text) = std::fs::read_to_string(folder().join(name)) {
             home.write(name, &text);
         }

@@ -1,4 +1,4 @@
-//! `crm_report`: the report of this node, asked for in the established words.
+//! Tests `crm_report` with Pacemaker's options.
 
 use super::home::Home;
 
@@ -14,7 +14,7 @@ fn report(home: &Home, words: &str) -> String {
 fn a_report_of_this_node_is_a_directory_or_an_archive() {
     let home = Home::new();
     home.write("etc/corosync/corosync.conf", CONF);
-    // as sosreport calls it
+    // sosreport uses these options.
     assert_eq!(
         report(&home, "--sos-mode -S -d --dest out --from 2026-01-01~10:00:00"),
         "The report is in 'out.tar.bz2'\n"

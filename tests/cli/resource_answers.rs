@@ -1,4 +1,5 @@
-//! Answers about resources in groups, clones and tags, each as pcs gives it (`tests/compare/pcs`).
+//! Tests that the output for resources in groups, clones and tags matches pcs
+//! (`tests/compare/pcs`).
 
 use crate::borderline::{CLOSING, addresses, refused};
 use crate::home::Home;

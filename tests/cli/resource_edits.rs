@@ -1,4 +1,4 @@
-//! Changes of resources that are refused, and what goes along with those that are not.
+//! Tests rejected resource changes and the side effects of accepted ones.
 
 use crate::home::Home;
 
@@ -101,7 +101,7 @@ fn a_guest_node_is_not_made_by_a_meta_attribute_alone() {
     let said = home.pcs("resource update IP meta remote-node=");
     assert!(said.contains("not sufficient for removing a guest node"), "{said}");
     home.pcs("resource update IP meta remote-node= --force");
-    // a script that takes the name away from what is no guest node is told the same
+    // Removing `remote-node` gives the same message even if the resource is not a guest node.
     for line in ["resource update IP meta remote-node=", "resource meta IP remote-node="] {
         let said = home.pcs(line);
         assert!(said.contains("not sufficient for removing a guest node"), "{line}: {said}");
@@ -238,7 +238,7 @@ Warning: Validation result from agent:
   ocf-exit-reason:x is no address
 "
     );
-    // what was wrong before is not the fault of a change
+    // An update is not rejected for an error that existed before it.
     assert_eq!(
         home.pcs("resource update A nic=eth0 --agent-validation"),
         "Warning: The resource was misconfigured before the update, therefore agent self-validation will not be run for the updated configuration. Validation output of the original configuration:

@@ -1,8 +1,9 @@
-//! Rules whose time is over, or has not come.
+//! Tests rules that have expired or are not yet in effect.
 
 use crate::home::Home;
 
-/// Two resources; constraints and defaults whose time is over, is now, and has not come.
+/// A CIB with two resources, and constraints and defaults that are expired, in effect, or not yet
+/// in effect.
 const DOCUMENT: &str = r#"<cib admin_epoch="0" epoch="1" num_updates="0" validate-with="pacemaker-3.9">
 <configuration><crm_config/><nodes/><resources>
 <primitive id="A" class="ocf" provider="test" type="Address"/>

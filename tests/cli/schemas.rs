@@ -1,4 +1,4 @@
-//! Documents that follow an older schema.
+//! Tests CIBs that use an older schema.
 
 use crate::home::Home;
 
@@ -50,7 +50,7 @@ fn a_command_raises_the_schema_when_it_needs_a_newer_one() {
         ("pacemaker-3.3", "resource update A op monitor interval=10s on-fail=demote"),
     ] {
         let home = home(schema);
-        // colocations and changes of operations say it in other words
+        // Colocations and operation changes report the upgrade with a different message.
         let is_other = ["influence", "op add", "update"].iter().any(|word| command.contains(word));
         let told = if is_other { CLUSTER_UPGRADED } else { UPGRADED };
         assert_eq!(home.pcs(command), told, "{command}");

@@ -1,6 +1,8 @@
-//! Texts that scripts search: the outputs in `searched/*.txt`, and what monitoring checks and exporters look for in
-//! them. The outputs are those of Pacemaker's tools with the same document; an output that changes breaks scripts.
-//! `BLESS=1 cargo test --test cli searched` writes them anew: compare with the other tools before you commit that.
+//! Tests output that monitoring checks and exporters parse, so any change may break scripts.
+//!
+//! The snapshots in `searched/*.txt` match Pacemaker's tools on the same CIB.
+//! `BLESS=1 cargo test --test cli searched` updates them. Compare the result with Pacemaker's tools
+//! before committing.
 
 use regex::Regex;
 
@@ -8,7 +10,7 @@ use crate::home::Home;
 
 const STATE: &str = include_str!("searched/state.xml");
 
-/// What scripts run, and the file with what it prints.
+/// The commands that scripts run, each with its snapshot file.
 const OUTPUTS: [(&str, &str); 7] = [
     ("crm_mon -1", "crm_mon-1.txt"),
     ("crm_mon -1rfA", "crm_mon-1rfA.txt"),

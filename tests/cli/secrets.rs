@@ -1,4 +1,4 @@
-//! `cibsecret`: values that are kept out of the document.
+//! Tests `cibsecret`, which keeps parameter values out of the CIB.
 
 use super::home::Home;
 
@@ -10,7 +10,7 @@ fn home() -> Home {
     home
 }
 
-/// Runs the tool on the document, with this node's files below the home.
+/// Runs `cibsecret` on the CIB, with the test directory as the root for local files.
 fn secret(home: &Home, words: &str) -> String {
     let root = home.path(".").display().to_string();
     home.tool(&format!("cibsecret {words}"), &[("SYSTOLE_ROOT", &root)])

@@ -1,4 +1,4 @@
-//! Resources made from a template, or with parts of other resources.
+//! Tests resources that use a template or reference parts of other resources.
 
 use crate::home::Home;
 

@@ -1,8 +1,9 @@
-//! `crm_simulate` with events, failures and XML. What is expected was taken from Pacemaker 2.1.5.
+//! Tests `crm_simulate` with injected events, failures and XML output. The expected output comes
+//! from Pacemaker 2.1.5.
 
 use super::home::Home;
 
-/// One node and a resource that runs nowhere yet.
+/// A CIB with one node and one stopped resource.
 const STOPPED: &str = r#"<cib crm_feature_set="3.16.1" validate-with="none" epoch="8" num_updates="2" admin_epoch="0" have-quorum="1" execution-date="1767225600">
   <configuration>
     <crm_config><cluster_property_set id="o"><nvpair id="o-s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
@@ -24,7 +25,7 @@ fn stopped() -> Home {
     home
 }
 
-/// What `crm_simulate` says from a line on.
+/// Runs `crm_simulate` and returns its output from the first occurrence of `from`.
 fn said(words: &str, from: &str) -> String {
     let text = stopped().tool(&format!("crm_simulate -x cib.xml {words}"), &[]);
     let start = text.find(from);
@@ -35,7 +36,7 @@ fn said(words: &str, from: &str) -> String {
 #[test]
 fn a_status_that_nothing_follows_ends_with_its_last_line() {
     let status = said("", "Current cluster status:");
-    // (what comes next is standard error)
+    // The text after the last status line comes from standard error.
     let last = "a\t(ocf:pacemaker:Dummy):\t Stopped\nSchema validation";
     assert!(status.contains(last), "{status:?}");
 }
@@ -132,7 +133,7 @@ fn in_xml_every_part_has_its_element() {
     }
 }
 
-/// The document that is stored after some events and what the cluster does then.
+/// Returns the CIB that `crm_simulate` saves after simulating the given events.
 fn stored(words: &str) -> String {
     let home = stopped();
     home.tool(&format!("crm_simulate -x cib.xml -S -O out.xml {words}"), &[]);
@@ -216,7 +217,7 @@ fn a_clone_that_no_constraint_allows_anywhere_is_stopped_where_it_was_looked_for
     assert!(text.contains("* Clone Set: k [a]:\n      * Stopped: [ alder ]\n"), "{text}");
 }
 
-/// What a rule decides five hours east of Greenwich: `date` is the date expression.
+/// Returns `true` if the date expression `date` matches in the time zone UTC+5.
 fn decided_east(date: &str, time: &str) -> bool {
     let rule = format!(
         r#"<constraints><rsc_location id="l" rsc="a"><rule id="r" score="100">{date}</rule></rsc_location></constraints>"#
@@ -255,7 +256,7 @@ fn rules_look_at_the_hours_where_the_time_was_written_and_at_local_ones_otherwis
     assert!(hour(0, "-t 2020-01-02T00:30:00Z"));
     assert!(hour(0, "-t 2020-01-02T00:30:00"));
     assert!(!hour(19, "-t 2020-01-02T00:30:00"));
-    // the document is of 2026-01-01 00:00 UTC
+    // The CIB's execution date is 2026-01-01 00:00 UTC.
     assert!(hour(5, "") && !hour(0, ""));
 }
 
@@ -274,7 +275,7 @@ fn what_is_stored_without_a_simulation_is_the_document_with_its_events() {
 fn an_operation_that_is_to_fail_makes_a_simulation() {
     let text = said("-F a_start_0@alder=1", "Executing Cluster Transition:");
     assert!(text.contains("Revised Cluster Status:"), "{text}");
-    // success that was not expected is told, but not counted
+    // An unexpected success is reported but does not increase the fail count.
     let text = said("-F a_monitor_0@alder=0", "Pretending action 1 failed with rc=0\n");
     assert!(!text.contains("fail-count-a"), "{text}");
 }
@@ -369,10 +370,10 @@ fn an_input_that_is_no_document_is_refused_and_a_live_check_takes_what_other_too
     assert!(!home.tool("crm_simulate -L -R --output-as=none", &[]).contains("Start"));
 }
 
-/// A clone whose instances are told of each other.
+/// A clone with notifications enabled.
 const TOLD: &str = r#"<clone id="m"><meta_attributes id="mm"><nvpair id="mn" name="notify" value="true"/></meta_attributes><primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/></clone>"#;
 
-/// A primitive of its own.
+/// A standalone primitive.
 const SINGLE: &str = r#"<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>"#;
 
 #[test]

@@ -1,4 +1,4 @@
-//! Answers of single commands that scripts rely on, each as pcs gives it.
+//! Tests that individual outputs on which scripts rely match pcs.
 
 use crate::home::Home;
 

@@ -1,9 +1,9 @@
-//! The smaller tools as agents and scripts call them, on a file: forms that are cut apart and
-//! exit statuses that are told apart. What is expected was taken from Pacemaker 2.1.5.
+//! Tests the output formats and exit statuses of the smaller tools that agents and scripts depend
+//! on. The expected output comes from Pacemaker 2.1.5.
 
 use super::home::Home;
 
-/// Two nodes that run things, with a score and an attribute.
+/// A two-node CIB with running resources, a promotion score and a node attribute.
 const RUNNING: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="8" num_updates="2" admin_epoch="0" cib-last-written="Sat Nov 21 01:00:00 2026" update-origin="ser1" update-client="cibadmin" update-user="root" have-quorum="1" dc-uuid="1">
   <configuration>
     <crm_config>
@@ -125,7 +125,7 @@ fn an_agent_sets_its_promotion_score_and_asks_for_it() {
             "crm_master -D -l reboot",
             "Deleted status attribute: id=status-2-master-PP name=master-PP\n",
         ),
-        // without a lifetime it is the node's own, as Pacemaker's crm_master has it
+        // Without a lifetime the attribute is permanent, as in Pacemaker's `crm_master`.
         ("crm_master -v 3", ""),
         ("crm_master -G", "scope=nodes  name=master-PP value=3\n"),
         ("crm_attribute --promotion --query --quiet --default 0", "0\n"),
@@ -154,7 +154,8 @@ fn standby_is_an_attribute_of_a_node() {
     }
 }
 
-/// Monitoring reads counts as numbers; the tool that resets them speaks of scores.
+/// `crm_mon` prints an infinite fail count as a number for monitoring tools, whereas
+/// `crm_failcount` prints `INFINITY`.
 #[test]
 fn endless_failures_are_counted_as_a_million() {
     let home = Home::new();
@@ -315,7 +316,7 @@ fn a_change_for_the_cluster_of_another_host_is_not_made_here() {
             let why = format!("{name} is set and names the cluster of another host");
             assert!(said.contains(&why) && said.contains("exit "), "{line}: {said}");
         }
-        // a file is a file
+        // The variable has no effect when the tool works on a file.
         assert_eq!(home.tool("crm_attribute -n x -v 1", &[(name, value)]), "");
     }
 }

@@ -1,4 +1,4 @@
-//! A node that was paused or cut off harms nobody when it comes back.
+//! Tests that a paused or disconnected node causes no harm when it returns.
 
 use crate::world::{Told, World, want};
 
@@ -20,7 +20,7 @@ fn paused_node(world: &mut World) -> Told {
     world.until_idle(0)?;
     world.host(0).pause()?;
     world.until_says(1, "pcs stonith history", &["ser1"])?;
-    // longer than the time after which the heartbeat thread takes the main loop for stuck
+    // Wait long enough for the heartbeat thread to consider the main loop stuck.
     crate::world::pause(std::time::Duration::from_secs(5));
     world.host(0).resume()?;
     world.online(1, 2)?;
@@ -63,7 +63,7 @@ fn unblocked(world: &mut World) -> Told {
     world.host(0).cut(0)?;
     world.until_says(1, "pcs status", &["UNSAFE"])?;
     world.does(1, "pcs stonith confirm ser1 --force")?;
-    // the configuration of this node must be the one that counts
+    // Change the configuration so that this node's copy wins when the nodes rejoin.
     world.does(1, "pcs resource create two ocf:heartbeat:Dummy")?;
     world.host(0).mend(0)?;
     world.online(1, 2)?;

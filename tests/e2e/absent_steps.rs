@@ -1,5 +1,7 @@
-//! Every command that tells other hosts, while one of three nodes is down: what cannot be done
-//! everywhere is done nowhere and says whom it waits for, or leaves the absent one out when asked.
+//! Tests every command that contacts other hosts while one of three nodes is down.
+//!
+//! A command that cannot reach all hosts must change nothing and name the missing host, unless the
+//! user asks to skip that host.
 
 use crate::steps::{Step, answers, does, refuses};
 use crate::world::{Told, World};
@@ -25,7 +27,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
 
 pub(crate) const TABLES: &[&[Step]] = &[FORMING, MEMBERS, FILES, OTHERS, STOPPED, DESTROYED];
 
-/// Commands that ask or tell other hosts, beside those whose help has an option for that.
+/// The commands that contact other hosts although their help lists no option for doing so.
 pub(crate) const TELL_OTHERS: &[&str] = &[
     "booth config",
     "booth pull",
@@ -62,7 +64,8 @@ const FORMING: &[Step] = &[
     ),
     does(0, "pcs property set stonith-enabled=false", &[]),
     does(0, "pcs config backup /run/all", &[]),
-    // who is off is known to be at once, or each command would wait for it
+    // Make connections to the stopped host fail immediately. Otherwise each command would wait for
+    // a timeout.
     does(0, "ip route add unreachable 172.25.0.3", &[]),
     does(1, "ip route add unreachable 172.25.0.3", &[]),
 ];
@@ -241,7 +244,8 @@ const STOPPED: &[Step] =
         ),
     ];
 
-/// The one that was away finds itself left out, and harms nobody.
+/// The steps after the absent node returns. The node detects that it was removed and does not
+/// disturb the cluster.
 const RETURNED: &[Step] = &[
     does(0, "ip route del unreachable 172.25.0.3", &[]),
     does(1, "ip route del unreachable 172.25.0.3", &[]),

@@ -1,4 +1,4 @@
-//! Secrets are masked, and access lists hold for events, files and pcsd.
+//! Tests that secrets are masked and that ACLs apply to events, files and pcsd.
 
 use crate::world::{Told, World, want};
 
@@ -7,7 +7,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] =
         World::tell_fenced(2, secrets_and_access_lists)
     })];
 
-/// An agent with the private parameter `pin`, which it repeats when it fails.
+/// An agent that prints its private parameter `pin` when it fails.
 const AGENT: &str = r#"#!/bin/sh
 state=/run/vault-$OCF_RESOURCE_INSTANCE
 case $1 in
@@ -19,14 +19,14 @@ stop) rm -f $state ;;
 monitor) [ -e $state ] || exit 7 ;;
 esac"#;
 
-/// Sends a request to this host's pcsd and prints the response.
+/// A script that sends a request to the local pcsd and prints the response.
 const CLIENT: &str = r#"import socket, sys
 s = socket.socket(socket.AF_UNIX)
 s.connect("/run/pcsd.socket")
 s.sendall(("GET /remote/%s HTTP/1.1\r\nConnection: close\r\n\r\n" % sys.argv[1]).encode())
 print(s.makefile(encoding="utf-8").read().encode("ascii", "replace").decode())"#;
 
-/// Every secret in this test contains this word.
+/// A word that every secret in this test contains.
 const SECRET: &str = "hush";
 
 const READ_FILES: &str =
@@ -78,7 +78,7 @@ fn access_lists(world: &World, dc: usize, other: usize) -> Told {
         )?;
     }
 
-    // The stream is open when it shows a change that is made again and again.
+    // Repeat a change until it appears in the event stream, which proves that the stream is open.
     world.does(other, "systole as-user anna /proc/self/exe events --json >/run/events 2>&1 &")?;
     let change = "pcs resource meta vault round=$(date +%N); cat /run/events";
     world.until_says(other, change, &["root changed the configuration", "vault: round="])?;

@@ -1,4 +1,5 @@
-//! Alert agents hear what happens: the sample that Pacemaker's packages bring, as their manual sets it up.
+//! Tests that alert agents receive cluster events, including Pacemaker's sample agents set up as
+//! its manual describes.
 
 use crate::world::{Told, World, want};
 
@@ -20,7 +21,7 @@ const SAMPLE: &str = "/usr/share/pacemaker/alerts/alert_file.sh.sample";
 const AGENT: &str = "/var/lib/pacemaker/alert_file.sh";
 const LOG: &str = "/var/log/pcmk_alert_file.log";
 
-/// What this machine lacks for one of these stories, with the way to get it.
+/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
 pub(crate) fn missing(story: &str) -> Option<String> {
     if story == OVER_TLS {
         let files =
@@ -50,7 +51,7 @@ fn sample(world: &mut World) -> Told {
     let home = world.started(0, "one")?;
     let name = world.name(home).to_owned();
     let read = format!("cat {LOG}");
-    // an operation is told where it ran
+    // An operation's alert is sent on the node where the operation ran.
     world.until_says(home, &read, &["start", "one"])?;
     world.crash(home)?;
     for observer in (0..3).filter(|number| *number != home) {
@@ -74,7 +75,7 @@ fn own(world: &mut World) -> Told {
     let observer = (home + 1) % 3;
     world.started(observer, "one")?;
     let lost = format!("{name} is lost");
-    // each node has a file of its own
+    // Each node writes its own file.
     for number in (0..3).filter(|number| *number != home) {
         world.until_says(number, "cat /tmp/events || true", &[&lost])?;
         let lines = world.does(number, "cat /tmp/events")?.stdout.matches(&lost).count();
@@ -83,7 +84,8 @@ fn own(world: &mut World) -> Told {
     Ok(())
 }
 
-/// A mail server on port 2525 and a web server on port 8080, which add what they get to a file each.
+/// A script that runs a mail server on port 2525 and a web server on port 8080. Each appends the
+/// data it receives to a file.
 const SERVERS: &str = r#"
 import http.server, socketserver, threading
 def keep(name, text):
@@ -106,7 +108,7 @@ threading.Thread(target=mail.serve_forever).start()
 socketserver.ThreadingTCPServer(('', 8080), Web).serve_forever()
 "#;
 
-/// Installs the samples, and stand-ins for the programs that they call.
+/// A script that installs the sample alert agents and stubs for the programs that they call.
 const SAMPLES: &str = r#"
 mkdir /run/alerts && cd /run/alerts
 for kind in file smtp snmp; do install /usr/share/pacemaker/alerts/alert_$kind.sh.sample $kind; done
@@ -115,7 +117,7 @@ printf '#!/bin/sh\necho "$*" >> /tmp/snmp\n' > snmptrap
 chmod 755 . sendmail snmptrap
 install -m 666 /dev/null /tmp/file"#;
 
-/// Each alert with its recipient.
+/// The id, `pcs alert create` arguments and recipient of each alert.
 const ALERTS: [(&str, &str, &str); 5] = [
     ("file", "path=/run/alerts/file", "/tmp/file"),
     ("smtp", "path=/run/alerts/smtp options PATH=/run/alerts:/usr/bin:/bin", "admin@lab.test"),
@@ -139,7 +141,7 @@ fn every_kind(world: &mut World) -> Told {
     world.does(0, "pcs constraint location one prefers ser1=100 ser3=50")?;
     world.does(0, "pcs resource enable one")?;
     world.started_on(0, "one", 0)?;
-    // the samples write on the node that reports, ours to the servers
+    // The sample agents write files on the reporting node. Systole's agents send to the servers.
     let told = |world: &World, reporter: usize, patterns: &[&str]| {
         ALERTS.iter().try_for_each(|(id, what, _)| {
             let host = if what.contains("systole:") { 2 } else { reporter };
@@ -153,13 +155,13 @@ fn every_kind(world: &mut World) -> Told {
     told(world, 0, &["not running"])?;
     world.until_idle(0)?;
     world.does(2, "truncate -s 0 /tmp/file /tmp/smtp /tmp/snmp /tmp/mail /tmp/webhook; chmod 666 /tmp/smtp /tmp/snmp")?;
-    // the first member sends what all know, and it is the one that is lost
+    // Crash the first member, because it normally sends the cluster-wide alerts.
     world.crash(0)?;
     world.started_on(2, "one", 2)?;
     told(world, 2, &["ser1.*lost", "reboot.*ser1|ser1.*reboot", "start.*one|one.*start"])
 }
 
-/// Makes a CA and a certificate for ser1, and starts nginx and the mail servers with it.
+/// A script that creates a CA and a certificate for ser1, and starts nginx and the mail servers.
 const TLS_SETUP: &str = r#"set -e
 cd /run/tls
 new="openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2"
@@ -170,7 +172,8 @@ chmod 755 . && chmod 644 ca.pem
 /usr/sbin/nginx -e /run/tls/nginx.log -c /run/tls/nginx.conf >/dev/null 2>&1 </dev/null
 setsid /usr/bin/python3 mail.py >mail.log 2>&1 </dev/null &"#;
 
-/// nginx logs a request's body only if it passes the request on.
+/// The nginx configuration. It uses a proxy because nginx only logs the body of a request that it
+/// forwards.
 const NGINX: &str = r#"
 user root;
 pid /run/tls/nginx.pid;
@@ -194,7 +197,8 @@ http {
 }
 "#;
 
-/// Mail servers that need a log-in: with STARTTLS, with TLS from the start, and without TLS.
+/// A script that runs three mail servers that require authentication: with STARTTLS, with implicit
+/// TLS and without TLS.
 const MAIL_SERVERS: &str = r#"
 import ssl, threading
 from aiosmtpd.controller import Controller

@@ -1,5 +1,5 @@
-//! The questions of a night: what is wrong, and why a resource is where it is. Each has its answer on any
-//! node, in one command.
+//! Tests of the troubleshooting commands. A single command on any node must report a problem or
+//! explain a resource's placement.
 
 use crate::world::{Told, World, want};
 
@@ -38,7 +38,7 @@ fn warnings(world: &World, on: usize) -> Told<String> {
     Ok(world.does(on, line)?.stdout)
 }
 
-/// Waits until two hosts show the same warnings, with this among them.
+/// Waits until two hosts show identical warnings that contain all `needles`.
 fn same(world: &World, hosts: [usize; 2], needles: &[&str]) -> Told {
     world.wait(&format!("{needles:?} on both"), || {
         let shown = warnings(world, hosts[0])?;
@@ -64,7 +64,7 @@ fn missing(world: &mut World) -> Told {
     for host in 0..3 {
         world.until_silent(host, "pcs status", "since")?;
     }
-    // one that is cut off does not send people to the healthy ones
+    // A disconnected node must report itself as the problem, not the healthy nodes.
     world.host(gone).cut(0)?;
     world.until_says(gone, "pcs status", &["this node is cut off", "no quorum"])?;
     world.host(gone).mend(0)?;
@@ -132,7 +132,8 @@ fn moved(world: &mut World) -> Told {
 fn waits(world: &mut World) -> Told {
     let only = world.name(2).to_owned();
     world.does(0, "pcs resource create partner ocf:test:journal")?;
-    // what a command has done, the next one finds on the same node, whoever is the DC
+    // A command must see the changes of the previous command on the same node, whichever node is
+    // the DC.
     for host in 0..3 {
         let (create, look) =
             ("pcs resource create new ocf:test:journal", "pcs resource disable new");
@@ -159,7 +160,7 @@ fn waits(world: &mut World) -> Told {
     let first = said.stdout.lines().next().unwrap_or_default();
     want(first.starts_with("c is stopped because partner does not run"), || said.stdout.clone())?;
     world.says(1, "crm_resource --why -r c", &["because partner does not run", &root, &remedy])?;
-    // a start that takes its time says how long that may be
+    // A slow start is shown with its timeout.
     world.does(0, "pcs resource create hangs ocf:test:journal start_time=50")?;
     let hangs = ["start of hangs on", "is under way for", "it is ended after 60 s"];
     for host in 0..3 {
@@ -171,9 +172,9 @@ fn waits(world: &mut World) -> Told {
     Ok(())
 }
 
-/// Returns the first line that explains a resource.
+/// Returns the first line of `pcs resource explain` for a resource.
 fn verdict(world: &World, on: usize, id: &str) -> Told<String> {
-    // it fails until the resource has arrived on that node
+    // The command fails until the new resource has been replicated to this node.
     let said = world.run(on, &format!("pcs resource explain {id}"))?;
     Ok(said.stdout.lines().next().unwrap_or_default().to_owned())
 }
@@ -186,7 +187,7 @@ fn first_sentences(world: &mut World) -> Told {
             Ok(begins && needles.iter().all(|needle| said.contains(needle)))
         })
     };
-    // an order that cannot be kept holds up nothing else
+    // An ordering cycle must not block other resources.
     for id in ["egg", "hen"] {
         world.does(0, &format!("pcs resource create {id} ocf:test:journal --disabled"))?;
     }
@@ -211,7 +212,7 @@ fn first_sentences(world: &mut World) -> Told {
     first("other", "is stopped: location constraints keep it off every node", &["location-other"])
 }
 
-/// Repeats a command on the first host until it prints this, and returns that output.
+/// Repeats a command on the first host until its output contains `needle`, and returns that output.
 fn shown(world: &World, line: &str, needle: &str) -> Told<String> {
     let mut text = String::new();
     world.until(0, line, &format!("`{needle}`"), |said| {
@@ -229,7 +230,7 @@ fn on_a_terminal(world: &mut World) -> Told {
         let said = world.does(0, "TZ=Asia/Tokyo pcs status | grep ' Last '")?.stdout;
         Ok(said.lines().filter(|line| line.contains(now.trim())).count() == 2)
     })?;
-    // keys that are typed faster than they are answered are all obeyed
+    // No key press may be lost, even if keys arrive faster than they are handled.
     let monitor = "script -qec 'stty cols 80 rows 50; crm_mon' /dev/null";
     let said = world.does(0, &format!("printf nq | timeout 60 {monitor}"))?.stdout;
     want(said.contains(&format!("Node {}: online", world.name(0))), || said.clone())?;
@@ -289,7 +290,7 @@ fn not_fenced(world: &mut World) -> Told {
         "pcs status",
         &[&format!("{name}: lost since "), "one waits for its fencing"],
     )?;
-    // the documentation shows the same, but for names and times
+    // The output must match the documentation, except for names and times.
     let document = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/answers.md");
     let document = std::fs::read_to_string(document)?;
     for begin in ["Waiting: ser2 must be", "ser2: lost since"] {
@@ -327,7 +328,7 @@ fn plans(world: &mut World) -> Told {
     want(!said.stdout.contains("Move web"), || said.stdout.clone())?;
     world.cluster.reboot(gone)?;
     world.online(left, 3)?;
-    // what was decided is kept where it was decided, and found from everywhere
+    // A past decision is stored on the node that made it, and must be retrievable from every node.
     world.does(left, "pcs resource disable web")?;
     world.until_idle(left)?;
     world.does(left, "sleep 1.1")?;

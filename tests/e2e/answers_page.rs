@@ -1,6 +1,7 @@
-//! docs/answers.md is true: its cluster is made, and each command behind the prompt `ser3#` prints what the page shows.
+//! Tests the examples in `docs/answers.md`.
 //!
-//! Times and other numbers may differ, and `…` stands for what the page leaves out: the rest of a line, a part of it, or
+//! The test builds the cluster of that page, runs each command that follows the prompt `ser3#`, and
+//! compares the output. Times and other numbers may differ. `…` matches any part of a line, or
 //! whole lines.
 
 use regex::Regex;
@@ -12,7 +13,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] =
 
 const PAGE: &str = include_str!("../../docs/answers.md");
 
-/// The time in the page's commands, for which the story puts that of its own night.
+/// The timestamp in the page's commands. The test replaces it with a time from its own run.
 const THEN: &str = "2026-12-22 03:14:07";
 
 const CREATE: [&str; 8] = [
@@ -47,7 +48,7 @@ fn page(world: &mut World) -> Told {
     Ok(())
 }
 
-/// Returns each command with the lines below it.
+/// Returns each command on the page with its expected output lines.
 fn examples() -> Vec<(&'static str, Vec<&'static str>)> {
     let blocks = PAGE.split("\n    ser3# ").skip(1);
     let example = |block: &'static str| {
@@ -57,7 +58,7 @@ fn examples() -> Vec<(&'static str, Vec<&'static str>)> {
     blocks.filter_map(example).collect()
 }
 
-/// Returns the expression for an output that has these lines.
+/// Returns a regular expression that matches the expected output lines.
 fn pattern(shown: &[&str]) -> String {
     let mut pattern = String::from(r"\A");
     for line in shown {
@@ -76,7 +77,7 @@ fn pattern(shown: &[&str]) -> String {
     pattern + r"\z"
 }
 
-/// Returns the expression for a word whose numbers may be others.
+/// Returns a regular expression that matches `word` with any numbers in place of its own.
 fn numbers(word: &str) -> String {
     let mut pattern = String::new();
     for letter in word.chars() {

@@ -1,4 +1,5 @@
-//! What is wrong is named, with its place and the way out; nothing is half done.
+//! Tests that an error message names the problem, its location and the fix, and that a failed
+//! command leaves no partial changes.
 
 use crate::world::{Told, World, want};
 
@@ -77,12 +78,12 @@ fn wrong_configuration(world: &mut World) -> Told {
     let good = world.does(0, &format!("cat {file}"))?.stdout;
     let number = good.lines().position(|line| line.contains("token:")).unwrap_or(0) + 1;
 
-    // a wrong key
+    // Misspell a key in `corosync.conf`.
     world.does(0, &format!("sed -i 's/token:/tokn:/' {file}"))?;
     world.refuses(0, "pcs cluster start", &["tokn", "corosync.conf", &number.to_string()])?;
     world.host(0).write_file(file, &good)?;
 
-    // a port in use
+    // Occupy the cluster's port.
     world.does(
         0,
         "(python3 -c 'import socket,time; s=socket.socket(socket.AF_INET,socket.SOCK_DGRAM); \
@@ -93,7 +94,8 @@ fn wrong_configuration(world: &mut World) -> Told {
     world.does(0, "kill $(cat /run/squatter)")?;
     world.until_silent(0, "ss -Hlun sport = :5405", "5405")?;
 
-    // another key on one node: it is not heard, and is told apart from silence
+    // Give one node a different authkey. The status must report the key mismatch, not just a silent
+    // node.
     world.does(
         2,
         "cp /etc/corosync/authkey /run/key; head -c 256 /dev/urandom > /etc/corosync/authkey",
@@ -141,12 +143,13 @@ fn full_disk(world: &mut World) -> Told {
     }
     world.until_says(home, "cibadmin -Q", &["39min"])?;
     world.until_says(victim, "pcs status", &["cib.xml", "No space left", "/var/lib/pacemaker"])?;
-    // once there is room, nobody has to change anything
+    // The node must recover automatically once disk space is available.
     world.does(victim, "rm /var/lib/pacemaker/full")?;
     world.until_silent(victim, "pcs status", "No space left")?;
     world.fill_the_disk(victim)?;
-    // On a busy machine a disk is slow at times, and a DC that hands over takes no changes, or
-    // cannot tell what became of them: they are tried again. The log has some room reserved; once that is used up, this node cannot vote any more
+    // Use up the space reserved for the replicated log, so that this node can no longer vote. Each
+    // change is retried: on a busy machine a slow disk can cause a DC handover, during which
+    // changes fail or have an unknown outcome.
     for round in 0..10 {
         world.does(
             home,
@@ -160,14 +163,14 @@ fn full_disk(world: &mut World) -> Told {
         )?;
     }
     world.until_says(victim, "pcs status", &["no part in the log", "no space is left"])?;
-    // a node daemon that starts again finds no more room
+    // The disk is still full after a restart of the node daemon.
     let killed = world.host(victim).kill(&World::role("node"))?;
     want(killed == 1, || format!("{killed} node daemons"))?;
     world.until_says(victim, "pcs status", &["no part in the log", "no space is left"])?;
     world.online(home, 3)?;
     world.until_says(home, "pcs status", &["good", "Started"])?;
     want(world.journal.length()? == before, || "the full disk touched a service".to_owned())?;
-    // with room again, it takes part again by itself
+    // Once space is available, the node resumes replication automatically.
     world.does(victim, "rm /var/lib/pacemaker/full")?;
     world.until_says(victim, "cibadmin -Q --local", &["39min", "99999"])?;
     world.until_silent(victim, "pcs status", "No space left")?;
@@ -181,7 +184,7 @@ fn torn_tail(world: &mut World) -> Told {
     }
     world.until_says(2, "cibadmin -Q --local", &["22min"])?;
     world.crash(2)?;
-    // power loss left half a record at the end of the newest segment
+    // Simulate a power loss that leaves a partial record at the end of the newest segment.
     let disk = world.cluster.lab.directory().join("ser3/own-var-lib-pacemaker");
     let listed = std::process::Command::new("find")
         .arg(&disk)
@@ -201,7 +204,8 @@ fn torn_tail(world: &mut World) -> Told {
     let reserved = bytes.iter().rev().take_while(|byte| **byte == 0).count();
     let written = bytes.len() - reserved;
     std::fs::write(&path, &bytes[..written - 3])?;
-    // it may have been the DC: what is written before its loss is seen ends in doubt
+    // The crashed node may have been the DC. A change made before its loss is detected would have
+    // an unknown outcome.
     world.online(0, 2)?;
     world.does(0, "pcs property set cluster-recheck-interval=30min")?;
     world.cluster.reboot(2)?;
@@ -209,7 +213,7 @@ fn torn_tail(world: &mut World) -> Told {
     world.until_says(2, "cibadmin -Q --local", &["30min"])?;
     world.wait("the repair to be logged", || Ok(world.log(2).contains("cut short by a crash")))?;
 
-    // what was synced and cannot be read back is no torn tail: nothing is lost in silence
+    // Corruption of synced data must be reported, not silently truncated like an incomplete write.
     world.does(2, "pcs cluster stop")?;
     let whole = world.does(2, "find /var/lib/pacemaker/cib -name 'log-0*'")?.stdout;
     let segment = whole.trim();

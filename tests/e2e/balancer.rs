@@ -1,4 +1,4 @@
-//! Load balancing: two directors, two real servers that answer requests, and a client.
+//! Load balancing tests with two directors, two real servers and a client.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -20,11 +20,12 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
 
 const ADDRESS: &str = "172.25.0.100:80";
 
-/// Has a host accept packets for the virtual address beside the director; an action is behind it.
+/// The command that makes a real server accept packets for the virtual address. The caller appends
+/// the agent action.
 pub(crate) const REAL_SERVER: &str =
     "OCF_RESOURCE_INSTANCE=vip OCF_RESKEY_ip=172.25.0.100 systole agent ocf:systole:realserver";
 
-/// Has a host serve a page with this text.
+/// Starts a web server on `host` that serves `text`.
 pub(crate) fn serve(world: &World, host: usize, port: u16, text: &str) -> Told {
     let line = format!(
         "mkdir -p /tmp/{port} && echo {text} > /tmp/{port}/index.html && cd /tmp/{port} && \
@@ -40,20 +41,20 @@ pub(crate) fn end(world: &World, host: usize, port: u16) -> Told {
     world.does(host, &format!("kill $(cat /run/{port}.pid)")).map(drop)
 }
 
-/// Returns who answers a dozen requests in a row; none when one is not answered.
+/// Sends 12 requests and returns the servers that responded, or `None` if any request failed.
 fn answering() -> Told<Option<BTreeSet<String>>> {
     let address: SocketAddr = ADDRESS.parse().map_err(|error| format!("{error}"))?;
     Ok((0..12).map(|_| ask(address).ok()).collect())
 }
 
-/// Waits until these servers answer, and no others.
+/// Waits until exactly the given servers respond.
 pub(crate) fn answered_by(world: &World, servers: &[&str]) -> Told {
     let wanted: BTreeSet<String> = servers.iter().map(|name| (*name).to_owned()).collect();
     let what = format!("answers by {}", servers.join(" and "));
     world.wait(&what, || Ok(answering()?.as_ref() == Some(&wanted)))
 }
 
-/// Makes a cluster of the first two hosts, and web servers of the other two.
+/// Forms a cluster from the first two hosts and starts web servers on the other two.
 fn set_up(world: &World) -> Told {
     for line in [
         "pcs host auth ser1 ser2 -u hacluster -p laboratory",
@@ -84,7 +85,7 @@ fn balance(world: &mut World) -> Told {
     let other = 1 - home;
     answered_by(world, &["ser3", "ser4"])?;
 
-    // a server that ends is taken out, and all nodes know it
+    // A stopped server is taken out of rotation, and all nodes report it as down.
     world.does(0, "pcs alert create id=note path=systole:file")?;
     world.does(0, "pcs alert recipient add note value=/tmp/events")?;
     end(world, 2, 80)?;
@@ -107,7 +108,7 @@ fn balance(world: &mut World) -> Told {
     answered_by(world, &["ser3", "ser4"])?;
     world.until_says(other, "pcs director status", &["172.25.0.3  up", "answers again"])?;
 
-    // nobody notices that one is drained
+    // Draining a server must not fail any request.
     let client = WebClient::start(ADDRESS.parse().map_err(|error| format!("{error}"))?);
     let began = Instant::now();
     world.does(other, "pcs director drain web 172.25.0.4")?;
@@ -126,7 +127,7 @@ fn balance(world: &mut World) -> Told {
     world.does(other, "pcs resource update web persistence=")?;
     answered_by(world, &["ser3", "ser4"])?;
 
-    // the servers answer their clients themselves
+    // With direct routing, the servers respond directly to the clients.
     for host in [2, 3] {
         world.does(host, &format!("{REAL_SERVER} start"))?;
         world.does(host, &format!("{REAL_SERVER} monitor"))?;
@@ -135,11 +136,11 @@ fn balance(world: &mut World) -> Told {
     world.until_says(home, "nft list table netdev systole_web", &["fwd ip to 172.25.0.3"])?;
     answered_by(world, &["ser3", "ser4"])?;
 
-    // somebody else's tool has removed all rules
+    // Simulate another tool that removes all nftables rules.
     world.does(home, "nft flush ruleset")?;
     answered_by(world, &["ser3", "ser4"])?;
 
-    // the other director takes over
+    // The other director must take over.
     world.crash(home)?;
     world.started_on(other, "web", other)?;
     answered_by(world, &["ser3", "ser4"])?;
@@ -154,7 +155,7 @@ fn balance(world: &mut World) -> Told {
     }
     answered_by(world, &["ser3", "ser4"])?;
 
-    // with no server left there is still somebody who says sorry
+    // If all servers are down, the sorry server responds.
     serve(world, 3, 81, "sorry")?;
     let scripts = "quorum_down='touch /tmp/too-few' quorum_up='rm -f /tmp/too-few'";
     world.does(other, &format!("pcs resource update web sorry=172.25.0.4:81 {scripts} --wait"))?;
@@ -174,7 +175,7 @@ fn balance(world: &mut World) -> Told {
 
 fn hand_over(world: &mut World) -> Told {
     set_up(world)?;
-    // On a node with the file `hang`, no check ever ends.
+    // On a node with the file `/tmp/hang`, every check hangs.
     let script = "while [ -e /tmp/hang ]; do sleep 1; done; [ ! -e /tmp/dead-$1 ]";
     for host in [0, 1] {
         world.does(host, &format!("echo '{script}' > /etc/check && chmod +x /etc/check"))?;
@@ -219,7 +220,7 @@ fn hand_over(world: &mut World) -> Told {
         &["172.25.0.4  down", "answers, and gets clients at"],
     )?;
 
-    // A missing program is named at once.
+    // A missing program must be reported immediately.
     world.does(
         other,
         "pcs resource disable web --wait && mount --bind /dev/null $(command -v nft)",
@@ -231,12 +232,13 @@ fn hand_over(world: &mut World) -> Told {
     world.until_says(other, "pcs director status", &["it did not start on", "nft"])
 }
 
-/// Sends a router advertisement on `eth0`.
+/// A command that sends a router advertisement on `eth0`.
 const ADVERTISE: &str = "python3 -c \"from socket import *; s = socket(AF_INET6, SOCK_RAW, 58); \
     s.setsockopt(41, IPV6_MULTICAST_HOPS, 255); \
     s.sendto(bytes([134, 0, 0, 0, 64, 0, 7, 8] + [0] * 8), ('ff02::1', 0, 0, if_nametoindex('eth0')))\"";
 
-/// The agent runs without a cluster here. Its log tells how the servers are.
+/// Tests UDP balancing with the agent alone, without a cluster. The server states are read from the
+/// agent's log.
 fn datagrams(world: &mut World) -> Told {
     for host in [0, 1] {
         world.does(host, "echo 0 > /proc/sys/net/ipv6/conf/eth0/disable_ipv6")?;

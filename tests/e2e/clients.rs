@@ -1,5 +1,6 @@
-//! Other command lines on a running cluster of ours, as distributions have them: crmsh, and the pcs that is written
-//! in Python. They call Pacemaker's and corosync's tools, and pcsd, and read what those answer.
+//! Tests the distribution's crmsh and Python pcs against a running Systole cluster.
+//!
+//! Both clients call pcsd or the Pacemaker and corosync tools, and parse their output.
 
 use crate::steps::{Step, does, refuses, take};
 use crate::world::{Told, World};
@@ -16,7 +17,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
 const CRMSH: &str = "crmsh_configures_and_runs_a_cluster";
 const PCS: &str = "the_pcs_of_python_works_on_our_tools_and_daemons";
 
-/// What this machine lacks for one of these stories, with the way to get it.
+/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
 pub(crate) fn missing(story: &str) -> Option<String> {
     let needed = [(CRMSH, "/usr/sbin/crm", "crmsh"), (PCS, "/usr/sbin/pcs", "pcs")];
     let (_, program, package) = needed.into_iter().find(|(name, ..)| *name == story)?;
@@ -24,8 +25,10 @@ pub(crate) fn missing(story: &str) -> Option<String> {
         .then(|| format!("{program} is not there; on Debian: apt-get install {package}"))
 }
 
-/// Puts our tools over those of the machine on every host, as an installation does: some are called by their full
-/// path. The pcs that the machine has stays where it is, `/usr/sbin/pcs`.
+/// Mounts Systole's tools over the installed ones on every host, then runs the steps.
+///
+/// The overlay is needed because the clients call some tools by their full path. `/usr/sbin/pcs`
+/// remains the distribution's pcs.
 fn with_tools(world: &World, tables: &[&[Step]]) -> Told {
     for number in 0..world.count() {
         world.does(
@@ -100,7 +103,7 @@ crm configure load update /run/more",
 const CRM_RUN: &[Step] = &[
     does(0, "crm status", &["Online: [ ser1 ser2 ser3 ]", "Resource Group: web", "Promoted: [ "]),
     does(0, "crm status full", &["Node ser1: online", "Operations:"]),
-    // with -w it comes back when the cluster has done it
+    // With `-w`, crmsh returns only after the cluster has applied the change.
     does(0, "crm -w resource stop web; crm resource status a", &["a is NOT running"]),
     does(0, "crm -w resource start web; crm resource status a", &["a is running on"]),
     does(0, "crm resource move web ser3", &["Move constraint created for web to ser3"]).then(

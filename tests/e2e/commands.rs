@@ -1,5 +1,5 @@
-//! Commands on a running cluster of three: what a plan foretells happens, what is asked for is
-//! done, also while a node is down; two shells at once lose nothing.
+//! Tests commands on a running three-node cluster: `--plan` predictions, commands while a node is
+//! down, and concurrent changes.
 
 use crate::world::{Told, World, want, wrong};
 
@@ -17,7 +17,8 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     }),
 ];
 
-/// Creates a resource that writes a journal, and waits until it runs.
+/// Creates a resource with the journaling test agent, waits until it runs, and returns its host
+/// number.
 fn create(world: &World, id: &str) -> Told<usize> {
     world.does(0, &format!("pcs resource create {id} ocf:test:journal"))?;
     let home = world.started(0, id)?;
@@ -34,7 +35,7 @@ fn plans(world: &mut World) -> Told {
     };
     let before = version(world)?;
 
-    // what would be done is said, and not done
+    // `--plan` prints the actions but does not execute them.
     world.started_on(asker, "one", home)?;
     world.until_idle(asker)?;
     let said = world.says(
@@ -88,7 +89,7 @@ fn plans(world: &mut World) -> Told {
     want(version(world)? == before, || "a plan changed the configuration".to_owned())?;
     want(world.started(0, "one")? == home, || "a plan moved a resource".to_owned())?;
 
-    // an explanation of the present, and of what is done
+    // `explain` describes the current state and the planned action.
     world.says(
         asker,
         "pcs resource explain one",
@@ -96,7 +97,8 @@ fn plans(world: &mut World) -> Told {
     )?;
     world.says(asker, "pcs resource explain one --output-format=json", &["\"in-place\""])?;
 
-    // who waits at a terminal is told for what, and how long it took is known the next time
+    // An interactive `--wait` shows the pending action. Later plans use the measured duration as an
+    // estimate.
     world.says(
         asker,
         "pcs --hints=always resource create slow ocf:test:journal start_time=4 stop_time=2 --wait=60",
@@ -112,12 +114,13 @@ fn plans(world: &mut World) -> Told {
     let seconds = plan
         .split_once(&estimate)
         .and_then(|(_, rest)| rest.split(['.', ' ']).next()?.parse::<u32>().ok());
-    // the agent sleeps for 6 s in all, and a busy machine adds to that; each of its timeouts is 60 s
+    // The agent sleeps for 6 s in total, and a busy machine adds to that. Each operation timeout is
+    // 60 s.
     want(seconds.is_some_and(|seconds| (6..60).contains(&seconds)), || plan.clone())?;
     world.until_idle(0)?;
     want(world.started(0, "one")? == home, || "one has moved by itself".to_owned())?;
 
-    // what was foretold happens
+    // The real command must do what `--plan` predicted.
     world.does(asker, &format!("pcs node standby {name}"))?;
     world.started_on(0, "one", target)?;
     world.says(
@@ -147,7 +150,7 @@ fn safe_and_relocate(world: &mut World) -> Told {
     world.until_idle(0)?;
     world.started(0, "web")?;
 
-    // stickiness keeps it where it is, relocation does not mind
+    // Stickiness keeps the resource on its node, but `relocate` ignores stickiness.
     world.does(0, "pcs resource defaults update resource-stickiness=1000")?;
     let from = world.started(0, "db")?;
     let target = (from + 1) % 3;
@@ -213,7 +216,7 @@ fn desired(world: &mut World) -> Told {
 
 fn two_shells(world: &mut World) -> Told {
     create(world, "one")?;
-    // different things, from different hosts, at the same time
+    // Change different settings concurrently from different hosts.
     let shells = [("a", 0), ("b", 1), ("c", 2)];
     let outcomes = std::thread::scope(|scope| {
         let shared = &*world;
@@ -246,7 +249,7 @@ fn two_shells(world: &mut World) -> Told {
         }
     }
 
-    // the same thing: each writes its own value, one after the other or with a clear conflict
+    // Change the same setting concurrently. Each command must succeed or report a conflict.
     let said = std::thread::scope(|scope| {
         let shared = &*world;
         let running: Vec<_> = (0..3)
@@ -267,7 +270,7 @@ fn two_shells(world: &mut World) -> Told {
         }
     }
 
-    // a file that is older than the cluster's configuration does not take others' changes back
+    // Pushing an outdated CIB file must not revert newer changes.
     world.does(0, "pcs cluster cib /run/mine.xml")?;
     world.does(0, "cp /run/mine.xml /run/before.xml")?;
     world.does(1, "pcs property set cluster-recheck-interval=11min")?;
@@ -292,7 +295,7 @@ fn with_a_node_down(world: &mut World) -> Told {
     let lost = if dc == 2 { 1 } else { 2 };
     let here = if dc == 0 { 0 } else { 3 - lost };
     let gone = world.name(lost).to_owned();
-    // what the lost node ran is asked about, too
+    // Put a resource on the node that will crash, so that the commands also cover such a resource.
     if world.started(here, "two")? != lost {
         world.does(here, &format!("pcs resource move two {gone}"))?;
         world.started_on(here, "two", lost)?;
@@ -366,7 +369,7 @@ fn with_a_node_down(world: &mut World) -> Told {
     world.does(here, "pcs resource delete two")?;
     world.until_silent(here, "pcs resource", "two")?;
 
-    // the node returns and knows of all that
+    // The returning node must receive all changes made in its absence.
     world.cluster.reboot(lost)?;
     world.does(lost, "pcs cluster start --wait=60")?;
     world.online(here, 3)?;

@@ -1,4 +1,4 @@
-//! Resources that run more than once: clones on every node, one of a promotable clone promoted.
+//! Tests of clones and promotable clones.
 
 use crate::world::{Told, World, want, wrong};
 
@@ -36,7 +36,7 @@ fn copies(world: &mut World) -> Told {
     promoted(world, observer, Some(second)).map(|_| ())
 }
 
-/// Waits until one instance is promoted, on another node than `but`, and returns where.
+/// Waits until an instance is promoted on a node other than `but`, and returns that node.
 fn promoted(world: &World, observer: usize, but: Option<usize>) -> Told<usize> {
     let mut found = None;
     world.wait("one promoted instance", || {

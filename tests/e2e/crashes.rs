@@ -1,4 +1,4 @@
-//! Power losses: in the middle of a plan, and again and again.
+//! Tests of power loss during a transition and of repeated power losses.
 
 use crate::world::{Told, World, want, wrong};
 
@@ -15,13 +15,14 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     }),
 ];
 
-/// How many rounds of crash and return; .ci/run and who wants more say so.
+/// Returns the number of crash-and-reboot rounds. `SYSTOLE_E2E_ROUNDS` overrides the default.
 pub(crate) fn rounds_wanted() -> usize {
     let said = std::env::var("SYSTOLE_E2E_ROUNDS").ok().and_then(|text| text.parse().ok());
     said.unwrap_or(5)
 }
 
-/// A pair without fencing: what is left serves, in the unlicensed way, whoever of the two it is.
+/// Tests that either survivor of a two-node cluster without fencing runs the resources and reports
+/// `UNSAFE`.
 fn half_a_pair(world: &mut World) -> Told {
     world.does(0, "pcs resource create one ocf:test:journal")?;
     world.started(0, "one")?;
@@ -40,7 +41,7 @@ fn half_a_pair(world: &mut World) -> Told {
         world.until_idle(other)?;
         world.until_idle(home)?;
     }
-    // not only who holds the resource, also who does not, leaves the other serving
+    // The survivor must also keep running if the crashed node had no resources.
     let home = world.started(0, "one")?;
     world.crash(1 - home)?;
     world.until_says(home, "pcs status", &["UNSAFE", "OFFLINE"])?;
@@ -52,7 +53,7 @@ fn half_a_pair(world: &mut World) -> Told {
     world.never_twice()
 }
 
-/// Small resources of the plan besides the long start.
+/// The number of fast-starting resources in the transition, in addition to the slow one.
 const SMALL: usize = 19;
 
 fn mid_plan(world: &mut World) -> Told {
@@ -60,7 +61,7 @@ fn mid_plan(world: &mut World) -> Told {
     let busy = (dc + 1) % world.count();
     let name = world.name(busy).to_owned();
     let names: Vec<String> = (1..=SMALL).map(|n| format!("small{n}")).collect();
-    // the whole plan comes with one change: made in a file, pushed at once
+    // Push all changes at once from a file, so that they result in a single transition.
     let file = "/run/plan.xml";
     world.does(dc, &format!("pcs cluster cib {file}"))?;
     let lines = names

@@ -1,4 +1,4 @@
-//! Death of our own daemons: the node daemon, the executor, the scheduler. None of them takes a service along.
+//! Tests that a crash of the node daemon, executor or scheduler does not interrupt any resource.
 
 use std::time::{Duration, Instant};
 
@@ -21,7 +21,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     }),
 ];
 
-/// Says that a peer was declared lost or a view was made, in a node daemon's log.
+/// The text that a node daemon logs when it declares a peer lost.
 const LOSS: &str = "is lost: silent";
 
 fn daemon(world: &World, number: usize) -> Told<Option<i32>> {
@@ -29,7 +29,7 @@ fn daemon(world: &World, number: usize) -> Told<Option<i32>> {
     Ok(found.first().map(|pid| pid.as_raw()))
 }
 
-/// Makes a resource for each node that prefers it, and waits until all run there.
+/// Creates one resource per node with a preference for that node, and waits until each runs there.
 fn one_for_each(world: &World) -> Told {
     for number in 0..world.count() {
         let (resource, name) = (format!("r{}", number + 1), world.name(number));
@@ -44,7 +44,7 @@ fn one_for_each(world: &World) -> Told {
 
 fn killed_daemon(world: &mut World) -> Told {
     one_for_each(world)?;
-    // monitoring checks look for the daemons by these names
+    // Monitoring tools find the daemons by these process names.
     world.does(0, "pgrep -x corosync && pgrep -x pacemakerd")?;
     let before = world.journal.entries()?;
     for number in 0..world.count() {
@@ -74,7 +74,7 @@ fn missing_daemon(world: &mut World) -> Told {
     let resource = format!("r{}", victim + 1);
     let supervisors = world.host(victim).processes_like("pcsd")?;
     for pid in &supervisors {
-        // a supervisor that stands still restarts nothing
+        // Suspend the supervisor so that it cannot restart the node daemon.
         kill(*pid, Signal::SIGSTOP).map_err(std::io::Error::from)?;
     }
     world.host(victim).kill(&World::role("node"))?;
@@ -91,7 +91,8 @@ fn missing_daemon(world: &mut World) -> Told {
     world.online(dc, world.count())?;
     world.started_on(dc, &resource, victim)?;
     world.until_idle(dc)?;
-    // it was left on its own for a token: it stopped what it ran, and runs it once now
+    // The node had no daemon for a token timeout and stopped its resources, so only one copy may be
+    // active now.
     let active = (0..world.count())
         .filter(|number| {
             let state = format!("test -e /run/test-{resource}");
@@ -118,7 +119,7 @@ fn killed_executor(world: &mut World) -> Told {
     let name = world.name(number);
     let whole = [format!("{name}: start begin"), format!("{name}: start end")];
     want(story == whole, || format!("the start was repeated or lost: {story:?}"))?;
-    // the new executor holds it as the old ones did
+    // The new executor must be able to stop the resource that its predecessor started.
     world.does(0, "pcs resource disable slow")?;
     world.wait("the stop", || Ok(world.journal.count("slow", "stop end")? == 1))
 }
@@ -134,12 +135,12 @@ fn broken_scheduler(world: &mut World) -> Told {
     }
     world.does(dc, "pcs resource create unlucky ocf:test:journal")?;
     pause(Duration::from_secs(3));
-    // hanging, it takes nobody along
+    // A hung scheduler must not cause the loss of any node.
     for number in 0..world.count() {
         world.online(number, world.count())?;
     }
     for pid in &engines {
-        // it may have been ended already by a node daemon that lost patience
+        // The node daemon may already have killed the scheduler after a timeout.
         let _sent = kill(*pid, Signal::SIGKILL);
     }
     world.started(dc, "unlucky")?;

@@ -1,5 +1,7 @@
-//! A PostgreSQL with two standbys under the distribution's unmodified agent, made as the guides have
-//! it: promotable, told of what its peers do, and moved by a power loss without losing a row.
+//! Tests a PostgreSQL primary with two standbys under the distribution's unmodified `pgsql` agent.
+//!
+//! The promotable clone uses notifications and is configured as in the usual guides. A failover
+//! after a power loss must not lose any row.
 
 use std::process::Stdio;
 
@@ -10,15 +12,15 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] =
         World::tell_formed(3, 1, replicated)
     })];
 
-/// Where the database's clients find it, whoever is the primary.
+/// The virtual address of the current primary.
 const ADDRESS: &str = "172.25.0.100";
 
-/// Everything of the database lies in the host's own /var and /run.
+/// The data directory. All database files are in each host's private `/var` and `/run`.
 const DATA: &str = "/var/lib/postgresql/ha/data";
 const ARCHIVE: &str = "/var/lib/postgresql/ha/archive";
 const SCRATCH: &str = "/var/lib/postgresql/ha/tmp";
 
-/// What the guides add to postgresql.conf for this agent.
+/// The `postgresql.conf` settings that the guides recommend for the `pgsql` agent.
 const SETTINGS: &str = "listen_addresses = '*'
 wal_level = replica
 synchronous_commit = on
@@ -36,19 +38,19 @@ wal_keep_size = 512
 shared_buffers = 16MB
 ";
 
-/// Who may connect, for pg_hba.conf.
+/// The access rules for `pg_hba.conf`.
 const ACCESS: &str = "host all all 172.25.0.0/24 trust
 host replication all 172.25.0.0/24 trust
 ";
 
-/// Returns where the newest installed server's programs are.
+/// Returns the `bin` directory of the newest installed PostgreSQL server.
 fn programs() -> Option<String> {
     let listed = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
     let versions = listed.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
     versions.max().map(|version| format!("/usr/lib/postgresql/{version}/bin"))
 }
 
-/// What this machine lacks for one of these stories, with the way to get it.
+/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
 pub(crate) fn missing(story: &str) -> Option<String> {
     let mine = STORIES.iter().any(|(name, _)| *name == story);
     (mine && programs().is_none()).then(|| {
@@ -56,7 +58,7 @@ pub(crate) fn missing(story: &str) -> Option<String> {
     })
 }
 
-/// Types a line on a host as the database's user.
+/// Runs a shell command on a host as the user `postgres`.
 fn as_postgres(world: &World, number: usize, line: &str) -> Told<String> {
     let line = line.replace('\'', r"'\''");
     Ok(world.does(number, &format!("cd /; su postgres -s /bin/sh -c '{line}'"))?.stdout)
@@ -85,14 +87,14 @@ fn replicated(world: &mut World) -> Told {
     query(world, client, "create table rows (id bigint primary key)")?;
     lose_the_primary(world, primary, client)?;
 
-    // the agent refuses to start what was a primary and went down without a word; the guides have
-    // it copied anew
+    // The agent refuses to start a former primary that crashed. The guides say to copy the data
+    // from the new primary.
     let old = world.name(primary).to_owned();
     world.cluster.reboot(primary)?;
     prepare_host(world, primary)?;
     let failed = format!("pgsql start on {old}");
     world.until_says(client, "pcs status", &["Failed Resource Actions", &failed])?;
-    // the agent writes into the data once more when it is told of the stop
+    // Wait first, because the agent writes to the data directory again on the stop notification.
     world.until_idle(client)?;
     as_postgres(world, primary, &format!("rm -rf {DATA} {SCRATCH}/PGSQL.lock"))?;
     copy_from(world, &bin, primary, ADDRESS)?;
@@ -109,7 +111,7 @@ fn replicated(world: &mut World) -> Told {
     )
 }
 
-/// What a package's installation and a boot leave behind on a real host.
+/// Creates the directories that package installation and boot would create on a real host.
 fn prepare_host(world: &World, number: usize) -> Told {
     world
         .does(
@@ -130,7 +132,7 @@ fn copy_from(world: &World, bin: &str, number: usize, source: &str) -> Told {
     as_postgres(world, number, &line).map(drop)
 }
 
-/// Types what the guides for this agent have, in today's spelling.
+/// Runs the configuration commands from the guides for the `pgsql` agent, in current pcs syntax.
 fn configure(world: &World, bin: &str) -> Told {
     let names = world.cluster.names();
     for line in [
@@ -171,7 +173,7 @@ fn configure(world: &World, bin: &str) -> Told {
     Ok(())
 }
 
-/// Waits until the database has a primary that its clients reach, and returns where.
+/// Waits until clients can reach a primary, and returns its host number.
 fn promoted(world: &World, number: usize) -> Told<usize> {
     world.until(
         number,
@@ -182,7 +184,7 @@ fn promoted(world: &World, number: usize) -> Told<usize> {
     world.started(number, "vip-master")
 }
 
-/// Waits until this many standbys follow the primary, one of them so closely that it may take over.
+/// Waits until `count` standbys stream from the primary and one of them is synchronous.
 fn follow(world: &World, primary: usize, count: usize) -> Told {
     world.until_says(primary, "pcs status --full", &["STREAMING|SYNC", "HS:sync"])?;
     world.until(
@@ -199,7 +201,7 @@ fn query(world: &World, number: usize, sql: &str) -> Told<String> {
     Ok(world.does(number, &line)?.stdout)
 }
 
-/// Cuts the power of the primary while a client writes, and looks for every row it was promised.
+/// Powers off the primary while a client writes, and checks that no acknowledged row is lost.
 fn lose_the_primary(world: &mut World, primary: usize, client: usize) -> Told {
     let writer = format!(
         "n=0; while [ ! -e /run/enough ]; do n=$((n+1)); PGCONNECT_TIMEOUT=2 timeout 5 psql -U postgres \

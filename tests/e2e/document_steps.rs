@@ -1,5 +1,5 @@
-//! Every command about the document and what runs, on a running pair: typed on one host, seen on
-//! the other.
+//! Tests every CIB and resource command on a two-node cluster. Each command runs on one host and
+//! its effect is checked on the other.
 
 use crate::steps::{Step, answers, does, refuses};
 use crate::world::{Told, World};
@@ -24,7 +24,7 @@ pub(crate) const TABLES: &[&[Step]] = &[
     WHOLE,
 ];
 
-/// What the other host's configuration is asked with.
+/// The command that prints a host's local copy of the configuration.
 const THERE: &str = "cibadmin -Q --local --xpath /cib/configuration";
 
 const DIRECTORS: &[Step] = &[
@@ -201,7 +201,7 @@ const MEMBERS: &[Step] = &[
 ];
 
 const RUNNING: &[Step] = &[
-    // without it A may go to the other node as soon as nothing speaks for ser1
+    // Without stickiness, A could move as soon as the preference for ser1 is removed.
     does(0, "pcs resource meta A resource-stickiness=1", &[]),
     does(0, "pcs constraint location A prefers ser1", &[]),
     does(0, "pcs status wait 60; pcs constraint delete location-A-ser1-INFINITY", &[]),
@@ -219,7 +219,7 @@ const RUNNING: &[Step] = &[
         "pcs resource status A",
         &["Started ser2"],
     ),
-    // it is not stopped for a move that cannot be
+    // An impossible move must not stop the resource.
     refuses(0, "pcs resource move A", &["no other node can run it"]),
     does(0, "pcs resource clear A", &[]).gone(1, THERE, "cli-ban-A"),
     does(1, "pcs resource relocate show", &["A"]),
@@ -230,7 +230,7 @@ const RUNNING: &[Step] = &[
     does(1, "pcs resource move R-clone --promoted", &["is promoted on node"]),
     does(0, "pcs resource delete R", &[]),
     does(1, "pcs resource restart A --wait=60", &["successfully restarted"]),
-    // Ctrl-C leaves nothing of what was changed for a while
+    // Ctrl-C must undo the command's temporary changes.
     does(0, "pcs resource create L ocf:pacemaker:Dummy op_sleep=3 --wait=60", &["is running"]),
     answers(0, "timeout -s INT 1 pcs resource restart L", 124, &["'L' is not kept stopped"]).gone(
         1,
@@ -337,7 +337,8 @@ const FENCING: &[Step] = &[
     does(1, "pcs stonith refresh F", &[]),
     does(1, "pcs stonith enable F", &[]).gone(0, "pcs stonith config F", "target-role"),
     does(1, "pcs stonith disable F", &[]).then(0, "pcs stonith config F", &["target-role=Stopped"]),
-    // no device is enabled, and the other node is there
+    // Fencing must fail because no device is enabled, and confirming must fail because the target
+    // is online.
     refuses(0, "pcs stonith fence ser2", &["unable to fence 'ser2'", "there is no fence device"])
         .then(0, "pcs status nodes", &["Online: ser1 ser2"]),
     refuses(0, "pcs stonith confirm ser2 --force", &["heartbeats arrive"]),
@@ -434,7 +435,7 @@ const SETTINGS: &[Step] = &[
         &["no-quorum-policy"],
     ),
     does(1, "pcs property unset no-quorum-policy", &[]).gone(0, THERE, "no-quorum-policy"),
-    // no host has sbd
+    // No host runs sbd.
     refuses(0, "pcs property set stonith-watchdog-timeout=9", &["while SBD is disabled"]),
     does(0, "pcs property set stonith-watchdog-timeout=0", &[]),
     does(1, "pcs property unset stonith-watchdog-timeout", &[]).gone(0, THERE, "watchdog-timeout"),
@@ -506,7 +507,7 @@ const ACCESS: &[Step] = &[
     does(0, "pcs acl role remove writer", &[]).gone(1, THERE, "writer"),
 ];
 
-/// What reads or writes all of it.
+/// The steps for commands that read or write the whole configuration.
 const WHOLE: &[Step] = &[
     does(1, "pcs status", &["Cluster name: mycluster", "Online: [ ser1 ser2 ]", "A"]),
     does(1, "pcs status resources", &["A"]),

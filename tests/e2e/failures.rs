@@ -1,4 +1,4 @@
-//! Resources that fail while their node is well.
+//! Tests of resource failures on healthy nodes.
 
 use crate::world::{Told, World};
 
@@ -7,9 +7,10 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] =
         World::tell_formed(2, 1, fails_at_once)
     })];
 
-/// The results of one monitor have the same call id, and their times are in whole seconds.
+/// Tests a failure within the same second as the first monitor result. Both results then have the
+/// same call id and timestamp.
 fn fails_at_once(world: &mut World) -> Told {
-    // `pcs` takes no interval below a second
+    // Use XML because `pcs` rejects intervals below one second.
     let one = r#"<primitive id="one" class="ocf" provider="test" type="journal"><operations>
         <op id="often" name="monitor" interval="100ms"/></operations></primitive>"#;
     world.does(0, &format!("cibadmin --create --scope resources --xml-text '{one}'"))?;

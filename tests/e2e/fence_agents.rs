@@ -1,4 +1,5 @@
-//! Fence agents as real processes: across a restart of the node daemon, and with devices that cannot list their nodes.
+//! Tests with real fence agent processes, including a node daemon restart and devices that cannot
+//! list their targets.
 
 use std::time::Duration;
 
@@ -16,7 +17,8 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     }),
 ];
 
-/// Wraps `fence_lab`. The file `/usr/sbin/fence_cloud.list` holds the output of `list`; without it `list` fails.
+/// A wrapper around `fence_lab` whose `list` action prints `/usr/sbin/fence_cloud.list`, or fails
+/// if that file is missing.
 const CLOUD_AGENT: &str = r#"#!/bin/sh
 [ $# = 0 ] || exec /usr/sbin/fence_lab "$@"
 input=$(cat)
@@ -24,7 +26,8 @@ case "$input" in *action=list*) exec cat /usr/sbin/fence_cloud.list;; esac
 echo "$input" | /usr/sbin/fence_lab
 "#;
 
-/// Ignores its command line, always fails and quotes its input. Only the metadata says that `pin` is secret.
+/// A fence agent that ignores its arguments, always fails and prints its `pin` parameter. Only the
+/// metadata marks `pin` as secret.
 const TALKATIVE_AGENT: &str = r#"#!/bin/sh
 input=$(cat)
 case "$input" in
@@ -72,7 +75,7 @@ fn coverage(world: &mut World) -> Told {
     let doctor = world.refuses(0, "pcs cluster doctor", &["no fence device can fence ser3"])?;
     want(!doctor.stdout.contains("can fence ser2"), || doctor.stdout.clone())?;
     world.refuses(0, "pcs stonith fence ser3", &["no fence device is for ser3"])?;
-    // The account may not list its machines any more, so the device is asked for the status of each.
+    // Make `list` fail, so that the fencer falls back to querying the status of each target.
     world.does(0, &format!("rm {file}.list && pcs stonith update cloud pcmk_list_retries=1"))?;
     let doctor = world.run(0, "pcs cluster doctor")?;
     want(!doctor.stdout.contains("no fence device can fence"), || doctor.stdout.clone())?;

@@ -1,5 +1,5 @@
-//! Nodes are fenced before what they ran starts elsewhere: the fence agent is a script like any
-//! other, and takes the power from a host of the lab.
+//! Tests that a node is fenced before its resources start elsewhere. The fence agent is an ordinary
+//! script that powers off a lab host.
 
 use std::time::Duration;
 
@@ -113,7 +113,7 @@ fn lost_node(world: &mut World) -> Told {
         world.cluster.reboot(home)?;
         world.online(observer, world.count())?;
         world.until_idle(observer)?;
-        // the next round asks this node where the resource runs
+        // The next round queries this node for the resource's location.
         world.until_idle(0)?;
         world.never_twice()?;
     }
@@ -178,7 +178,7 @@ fn confirmed_by_mistake(world: &mut World) -> Told {
     world.does(0, "pcs resource create one ocf:test:journal")?;
     world.does(0, "pcs constraint location one prefers ser3")?;
     world.started_on(0, "one", 2)?;
-    // what was said before proves nothing now
+    // The earlier confirmation must not count for this new loss of the node.
     world.power.break_down(false)?;
     world.host(2).cut(0)?;
     world.moved(0, "one", 2)?;
@@ -197,7 +197,7 @@ fn failed_stop(world: &mut World) -> Told {
         &[&format!("reboot of {name} successful")],
     )?;
     world.moved(observer, "one", home)?;
-    // one broken agent does not have one node after another fenced
+    // One broken agent must not get one node after another fenced.
     let next = world.started(observer, "one")?;
     let last = 3 - home - next;
     world.does(last, &format!("pcs node standby {}", world.name(next)))?;
@@ -208,13 +208,13 @@ fn failed_stop(world: &mut World) -> Told {
 }
 
 fn cut_cable(world: &mut World) -> Told {
-    // who has nothing to lose waits, or both might shoot at once
+    // Give the nodes different fencing delays, or they might fence each other simultaneously.
     world.does(0, "pcs stonith update power pcmk_delay_base='ser1:0s;ser2:2s'")?;
     world.does(0, "pcs resource create one ocf:test:journal")?;
     world.started(0, "one")?;
     world.until_idle(0)?;
     world.host(0).cut(0)?;
-    // the first one is shot at without a delay
+    // ser1 is fenced without a delay, so ser2 survives.
     world.started_on(1, "one", 1)?;
     world.wait("the other half to be without power", || Ok(!world.host(0).is_up()))?;
     world.cluster.reboot(0)?;
@@ -233,7 +233,7 @@ fn interface_down(world: &mut World) -> Told {
     world.never_twice()
 }
 
-/// Nobody has a head start: whoever is left, or comes back, must serve.
+/// Tests a fence race without delays. The node that survives or reboots must run the resource.
 fn both_shoot(world: &mut World) -> Told {
     world.power.slow_down(Duration::from_secs(1))?;
     world.does(0, "pcs resource create one ocf:test:journal")?;
@@ -241,7 +241,7 @@ fn both_shoot(world: &mut World) -> Told {
     world.until_idle(0)?;
     world.host(0).cut(0)?;
     world.wait("a node to be without power", || Ok((0..2).any(|n| !world.host(n).is_up())))?;
-    // the other device may be at work, too
+    // The second fencing may still be in progress.
     pause(Duration::from_secs(2));
     for number in 0..2 {
         if !world.host(number).is_up() {
@@ -264,7 +264,7 @@ fn dies_while_it_joins(world: &mut World) -> Told {
         world.crash(2)?;
         world.online(0, 2)?;
         world.cluster.reboot(2)?;
-        // its daemons come up now
+        // The node's daemons are starting at this point.
         if fenced {
             world.does(0, "pcs stonith fence ser3")?;
         } else {
@@ -280,8 +280,10 @@ fn dies_while_it_joins(world: &mut World) -> Told {
     world.never_twice()
 }
 
-/// Boots a host until it is online. A fencing of its last boot may end this one, and the power switch of the lab
-/// does not switch it on again.
+/// Reboots a host until it is online.
+///
+/// A fencing aimed at the previous boot may power the host off again, and the lab's power switch
+/// does not turn it back on.
 fn switch_on(world: &mut World, number: usize) -> Told {
     let mut is_online = false;
     while !is_online {
@@ -302,7 +304,7 @@ fn switch_on(world: &mut World, number: usize) -> Told {
 
 fn fences_itself(world: &mut World) -> Told {
     world.does(0, "pcs property set no-quorum-policy=fence")?;
-    // the others could do it, too: their device takes its time
+    // Delay the other nodes' device, so that the isolated node fences itself first.
     world.does(0, "pcs stonith update power pcmk_host_list='ser1 ser2 ser3' pcmk_delay_base='ser1:60s;ser2:60s;ser3:60s'")?;
     world.does(0, "pcs stonith create own fence_lab pcmk_host_list=ser3 --disabled")?;
     world.does(0, "pcs constraint location own avoids ser1 ser2 && pcs stonith enable own")?;
@@ -313,7 +315,7 @@ fn fences_itself(world: &mut World) -> Told {
     Ok(())
 }
 
-/// The first device of each node is on the power supply of that node, as a management board is.
+/// Tests a fence device that shares its node's power supply, as a BMC does.
 fn device_without_power(world: &mut World) -> Told {
     world.does(0, "pcs stonith create board fence_lab on_board=1")?;
     world.does(0, "pcs stonith delete power")?;
@@ -327,7 +329,7 @@ fn device_without_power(world: &mut World) -> Told {
     want(world.journal.count("one", "start end")? == 1, || {
         "nobody knows that it is off".to_owned()
     })?;
-    // a device elsewhere is what was missing
+    // A device with independent power lets the fencing succeed.
     world.does(observer, "pcs stonith create outlets fence_lab")?;
     world.does(observer, &format!("pcs stonith level add 1 {name} board"))?;
     world.does(observer, &format!("pcs stonith level add 2 {name} outlets"))?;
@@ -340,7 +342,7 @@ fn device_without_power(world: &mut World) -> Told {
     world.never_twice()
 }
 
-/// The device switches an outlet on which no node of the cluster is.
+/// Tests a fence device that switches an outlet to which no cluster node is connected.
 fn wrong_outlet(world: &mut World) -> Told {
     world.does(
         0,
@@ -357,7 +359,7 @@ fn wrong_outlet(world: &mut World) -> Told {
     want(world.journal.count("one", "start end")? == 1, || {
         format!("it was started elsewhere, and {name} is not off")
     })?;
-    // the next device has the right outlet
+    // Add a device that switches the correct outlet.
     world.does(observer, "pcs stonith create outlets fence_lab")?;
     world.moved(observer, "one", home)?;
     want(!world.host(home).is_up(), || "it was not fenced".to_owned())?;
@@ -385,7 +387,8 @@ fn people(world: &mut World) -> Told {
     world.online(0, 3)?;
     world.power.slow_down(Duration::from_millis(100))?;
     world.refuses(0, "pcs stonith fence nosuch", &["unable to fence 'nosuch'"])?;
-    // The history survives a restart of all nodes, and a node that misses the cleanup does not bring it back.
+    // The history must survive a restart of all nodes. A node that misses the cleanup must not
+    // restore the history.
     world.does(0, "pcs cluster stop --all")?;
     world.does(0, "pcs cluster start --all --wait=60")?;
     for node in 0..3 {
@@ -404,7 +407,7 @@ fn people(world: &mut World) -> Told {
     Ok(())
 }
 
-/// Stands for the agent of that name: notes on its host what that was given access to.
+/// A stub for `fence_scsi` that records which disks its host was given access to.
 const DISK_AGENT: &str = r#"#!/bin/sh
 [ "$1 $2" != "-o metadata" ] || action=metadata
 while [ -z "$action" ] && read -r line; do
@@ -458,7 +461,7 @@ fn other_disks(world: &mut World) -> Told {
     }
     let after = starts(world)?;
     want(after == before, || "a resource on the disks was restarted".to_owned())?;
-    // the cluster itself opens the disks for a node that could not be asked
+    // If pcs cannot reach a node, the cluster itself must unfence that node.
     let closed = "nft add table inet t && nft add chain inet t in '{ type filter hook input priority 0; }' && \
                   nft add rule inet t in tcp dport 2224 reject";
     world.does(1, closed)?;
@@ -471,7 +474,8 @@ fn other_disks(world: &mut World) -> Told {
     world.until_says(1, "tail -n 1 /run/disks", &["/dev/b,/dev/d"])?;
     world.until_idle(0)?;
     let before = starts(world)?;
-    // a usual change has the cluster unfence the nodes, and start anew what is on the disks
+    // A plain `pcs stonith update` unfences the nodes and restarts the resources that use the
+    // disks.
     world.does(0, "pcs stonith update disks devices=/dev/b,/dev/c")?;
     world.wait("the resource to be started again", || Ok(starts(world)? > before))?;
     world.never_twice()
@@ -492,7 +496,8 @@ fn survivor_restarts(world: &mut World) -> Told {
     world.until_says(0, "pcs status", &["UNCLEAN"])?;
     world.host(0).kill(&World::role("node"))?;
     world.power.break_down(false)?;
-    // The new daemon has not met the other node's log, so it leaves the take-over to an operator.
+    // The restarted daemon has not synchronized with the other node's replicated log, so an
+    // operator must approve the takeover.
     world.until_says(0, "pcs status", &["pcs quorum unblock"])?;
     world.wait("the take-over", || Ok(world.run(0, "pcs quorum unblock --force")?.code == 0))?;
     world.started_on(0, "moves", 0)?;

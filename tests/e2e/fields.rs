@@ -1,4 +1,4 @@
-//! Every field that the status commands print moves when the world moves.
+//! Tests that the fields printed by the status commands follow changes in the cluster.
 
 use crate::world::{Told, World, want};
 
@@ -10,7 +10,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_changed_vote_shows_in_every_count", || World::tell_formed(3, 1, changed_vote)),
 ];
 
-/// Returns the value behind `key:` on its line.
+/// Returns the value from the line `key: value`.
 fn field(text: &str, key: &str) -> Option<String> {
     text.lines().find_map(|line| {
         let (name, value) = line.split_once(':')?;
@@ -18,7 +18,8 @@ fn field(text: &str, key: &str) -> Option<String> {
     })
 }
 
-/// Runs corosync-quorumtool, whose status says whether there is quorum, and returns some fields.
+/// Runs `corosync-quorumtool` and returns the values of `keys`. The exit status is ignored because
+/// it indicates quorum.
 fn quorum(world: &World, number: usize, keys: &[&str]) -> Told<Vec<String>> {
     let said = world.run(number, "corosync-quorumtool -s")?;
     keys.iter()
@@ -40,7 +41,7 @@ fn wait_quorum(world: &World, number: usize, wanted: &[(&str, &str)]) -> Told {
     world.wait(&what, || Ok(quorum(world, number, &keys)? == values))
 }
 
-/// Returns the state of a node on a link, as corosync-cfgtool shows it.
+/// Returns the state of a node on a link from the output of `corosync-cfgtool`.
 fn link_state(text: &str, link: usize, node: usize) -> Option<String> {
     let mut at_link = false;
     for line in text.lines() {
@@ -83,7 +84,7 @@ fn cut_link(world: &mut World) -> Told {
     world.online(0, 3)?;
     world.host(1).mend(1)?;
     wait_link(world, 1, 2, "connected")?;
-    // the other one carries it as well
+    // The second link alone must also keep the node connected.
     world.host(1).cut(0)?;
     wait_link(world, 0, 2, "disconnected")?;
     wait_link(world, 1, 2, "connected")?;
@@ -115,7 +116,7 @@ fn stopped_node(world: &mut World) -> Told {
     world.until_says(0, "pcs status nodes", &["Offline: ser3"])?;
     world.until_says(0, "pcs status pcsd", &["ser3: Online"])?;
 
-    // the last one keeps its status commands without quorum
+    // The status commands must work on the last node without quorum.
     world.crash(1)?;
     wait_quorum(world, 0, &[("Nodes", "1"), ("Quorate", "No"), ("Total votes", "1")])?;
     world.until_says(0, "pcs status", &["WITHOUT quorum", "OFFLINE: ["])?;
@@ -130,7 +131,7 @@ fn stopped_node(world: &mut World) -> Told {
 fn changed_vote(world: &mut World) -> Told {
     wait_quorum(world, 0, &[("Total votes", "3"), ("Quorum", "2")])?;
     for number in 0..world.count() {
-        // two votes for the first node, as an administrator would write it
+        // Give the first node two votes by editing the file, as an administrator would.
         world.does(
             number,
             "sed -i 's/^\\( *\\)nodeid: 1$/\\1nodeid: 1\\n\\1quorum_votes: 2/; \

@@ -1,4 +1,5 @@
-//! Nodes that are neither well nor off: stopped with resources left running, or with an executor that hangs.
+//! Tests of partly working nodes: a stopped node whose resources still run, and a node with a hung
+//! daemon.
 
 use nix::sys::signal::{Signal, kill};
 

@@ -1,4 +1,4 @@
-//! What happened is known later, on every node.
+//! Tests that the event history is available on every node.
 
 use crate::world::{Told, World, want};
 
@@ -16,7 +16,8 @@ fn away(world: &mut World) -> Told {
     let name = world.name(gone).to_owned();
     world.crash(gone)?;
     world.until_says(home, "pcs status history", &[&format!("{name} is lost")])?;
-    // it may have been the DC: a change made before there is a new one ends in doubt
+    // The crashed node may have been the DC. A change made before a new DC is elected would have an
+    // unknown outcome.
     world.online(other, 2)?;
     world.does(other, "pcs resource disable web")?;
     world.until_idle(other)?;
@@ -31,7 +32,7 @@ fn away(world: &mut World) -> Told {
         ["web is stopped: it is disabled", "pcs resource enable web", "How it came here", changed];
     world.until_says(gone, "pcs resource explain web", &why)?;
     world.refuses(gone, "pcs status history --from=soon", &["soon"])?;
-    // and it is known when nothing runs any more
+    // The history must remain available while the cluster is stopped.
     world.does(0, "pcs cluster stop --all")?;
     let line = "pcs status history --output-format=json --full | python3 -c 'import json, sys; \
                 print(len([e for e in json.load(sys.stdin) if e[\"kind\"] == \"changed\"]) > 2)'";

@@ -1,4 +1,5 @@
-//! Every command about hosts and their files: three nodes and a host that joins them and leaves.
+//! Tests every command that manages hosts and their files, on three nodes and a fourth host that
+//! joins and leaves.
 
 use crate::steps::{Step, answers, does, refuses};
 use crate::world::{Told, World};
@@ -13,10 +14,10 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] =
 pub(crate) const TABLES: &[&[Step]] =
     &[FORMING, JOINING, LINKS, QUORUM, DAEMONS, SECRETS, BOOTH, STOPPED];
 
-/// What the other members' file is asked with.
+/// The command that prints a host's `corosync.conf`.
 const FILE: &str = "cat /etc/corosync/corosync.conf";
 
-/// No file of a cluster may be on the host.
+/// The command used to check that a host has no `corosync.conf`.
 const NO_FILE: &str = "ls /etc/corosync/corosync.conf";
 
 const FORMING: &[Step] = &[
@@ -102,7 +103,7 @@ const JOINING: &[Step] = &[
     does(0, "pcs cluster node delete ser4", &["ser4: Successfully destroyed cluster"])
         .gone(2, FILE, "ser4")
         .gone(2, "pcs status nodes", "ser4"),
-    // two at once, of which the second is still needed for the first
+    // Remove two nodes at once, although removing the first still needs the second.
     does(0, "pcs cluster node add ser4 addr=172.25.0.4 --start --wait=90", &["ser4"]),
     does(
         0,
@@ -184,7 +185,7 @@ const QUORUM: &[Step] = &[
     refuses(0, "pcs quorum device delete", &["no quorum device is defined"]),
     refuses(0, "pcs quorum device add model net host=q algorithm=lms", &["--corosync_conf"])
         .gone(0, FILE, "device"),
-    // one that a cluster of another make left in the file can be changed and taken out
+    // A quorum device that a corosync cluster left in the file can be updated and removed.
     does(
         0,
         "cp /etc/corosync/corosync.conf /run/with; pcs quorum device add model net host=q \
@@ -233,7 +234,7 @@ const DAEMONS: &[Step] = &[
     does(0, "pcs dr status", &["Cluster name: c", "Cluster name: there"]),
     does(0, "pcs dr destroy", &["ser4: successful removal"]),
     does(3, "pcs cluster destroy", &["Shutting down"]).then(3, NO_FILE, &["No such file"]),
-    // what other programs do is asked of them: these here only write down that they were asked
+    // Replace the external programs that pcs calls with stubs that record their arguments.
     does(
         0,
         "mkdir /run/bin; for p in systemctl booth corosync-qnetd-tool corosync-qnetd-certutil; do \

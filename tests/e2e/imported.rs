@@ -1,4 +1,5 @@
-//! Old set-ups that move in: one command, and their service is there; it survives the loss of the active node.
+//! Tests that a single `pcs import` migrates a legacy setup, and that the service then survives the
+//! loss of the active node.
 
 use crate::balancer::{REAL_SERVER, answered_by, end, serve};
 use crate::world::{Told, World};
@@ -13,7 +14,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     ("a_keepalived_pair_with_haproxy_moves_in", || World::tell(2, 1, proxy)),
 ];
 
-/// What this machine lacks for one of these stories, with the way to get it.
+/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
 pub(crate) fn missing(story: &str) -> Option<String> {
     let lacks = story.contains("haproxy") && lab::enter::find_program("haproxy").is_none();
     lacks.then(|| "haproxy is not installed; on Debian: apt-get install haproxy".to_owned())
@@ -26,7 +27,7 @@ fn write(world: &World, path: &str, text: &str) -> Told {
         .map(drop)
 }
 
-/// Imports what is written, and waits for the group on the node that the old files prefer.
+/// Imports `files` and waits until `group` runs on the first node, which the files prefer.
 fn import(world: &World, files: &str, group: &str) -> Told {
     world.does(0, &format!("echo laboratory | pcs import --apply {files}"))?;
     world.started_on(1, group, 0)
@@ -64,7 +65,8 @@ fn heartbeat(world: &mut World) -> Told {
     answered_by(world, &["ser3", "ser4"])
 }
 
-/// The script gets its arguments on the active node only, and the heartbeat link is a second link.
+/// Tests that a custom script gets its arguments on the active node only, and that the Heartbeat
+/// link becomes a second cluster link.
 fn own_script(world: &mut World) -> Told {
     let script = "#!/bin/sh\necho \"$*\" >> /run/calls\ncase $3 in\nstart) touch /run/$1-$2;;\nstop) rm -f /run/$1-$2;;\n\
                   status) [ -e /run/$1-$2 ] && echo running || echo not running;;\nesac\n";
@@ -104,7 +106,7 @@ fn virtual_servers(world: &mut World) -> Told {
     write(world, "/run/one.conf", &file("MASTER", 150))?;
     write(world, "/run/two.conf", &file("BACKUP", 100))?;
     for (host, name) in [(2, "ser3"), (3, "ser4")] {
-        // the director is their gateway to the client
+        // The real servers reach the client through the director.
         world.does(host, "ip route add 172.25.0.254/32 via 172.25.1.100")?;
         serve(world, host, 80, name)?;
     }
@@ -135,7 +137,7 @@ fn proxy(world: &mut World) -> Told {
     }
     import(world, "ser1=/run/one.conf ser2=/run/two.conf", "ip-172.25.0.100")?;
     answered_by(world, &["ser1"])?;
-    // the address leaves a node whose proxy is gone
+    // The address must move away from a node whose proxy has stopped.
     end(world, 0, 80)?;
     answered_by(world, &["ser2"])?;
     world.does(0, start)?;
@@ -144,7 +146,8 @@ fn proxy(world: &mut World) -> Told {
     answered_by(world, &["ser2"])
 }
 
-/// Both nodes are masters while they are apart. The one that loses must not hear of it before its address is gone.
+/// Tests a split in which both nodes become master. The losing node must remove its address before
+/// its notify script runs.
 fn split_with_scripts(world: &mut World) -> Told {
     let file = |priority: u32| {
         format!(
@@ -170,7 +173,7 @@ fn split_with_scripts(world: &mut World) -> Told {
     })?;
     let all = calls(0)? + &calls(1)?;
     crate::world::want(!all.contains("BACKUP 1"), || format!("a backup had the address:\n{all}"))?;
-    // The status tells a node that starts alone how to take over.
+    // On a node that starts alone, the status must explain how to take over.
     world.does(0, "pcs cluster stop --all")?;
     world.does(1, "pcs cluster start")?;
     world.until_says(1, "pcs status", &["type 'pcs quorum unblock'"])

@@ -1,4 +1,4 @@
-//! What happens on a host stays there: it leaves no file on the machine that runs the tests.
+//! Tests that lab hosts leave no files on the machine that runs the tests.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! What keeps a cluster: backups and checkpoints, certificates, files for all nodes, reports, the
-//! other site.
+//! Tests of cluster maintenance: backups, checkpoints, certificates, file distribution, reports and
+//! disaster recovery.
 
 use lab::cluster::PASSWORD;
 
@@ -23,7 +23,7 @@ fn backup(world: &mut World) -> Told {
     world.does(0, "pcs config backup /var/all")?;
     world.refuses(0, "pcs config backup /var/all", &["already exists, use --force"])?;
     world.does(0, "pcs resource delete kept")?;
-    // one with it from before it was stopped to be deleted
+    // Find a checkpoint from before the deletion stopped the resource.
     let mut former = None;
     world.wait("a checkpoint that has the resource", || {
         let listed = world.does(0, "pcs config checkpoint")?.stdout;
@@ -53,7 +53,8 @@ fn backup(world: &mut World) -> Told {
         "pcs config restore /var/all.tar.bz2",
         &["ser2: Successfully destroyed cluster", "The cluster has been restored"],
     )?;
-    // the first DC has it still, although its node daemon has run alone before
+    // The first DC must still have the restored configuration, although its node daemon ran alone
+    // before.
     world.does(0, "pcs cluster start")?;
     world.does(0, "pcs cluster stop --force")?;
     world.does(0, "pcs cluster start --all --wait")?;
@@ -67,7 +68,7 @@ fn backup(world: &mut World) -> Told {
         world.says(number, "pcs status", &["pacemaker: active/enabled"])?;
     }
     world.started(1, "kept")?;
-    // what is configured now is the cluster's own again, not the backup's
+    // Changes made after the restore must survive a restart and not be overwritten by the backup.
     world.does(0, "pcs property set maintenance-mode=true")?;
     world.does(0, "pcs cluster stop --all")?;
     world.does(0, "pcs cluster start --all --wait")?;
@@ -123,7 +124,7 @@ fn files(world: &mut World) -> Told {
     world.says(0, "pcs pcsd status", &["ser1: Online", "ser2: Unable to authenticate"])?;
     world.does(0, &format!("pcs host auth ser2 -u hacluster -p {PASSWORD}"))?;
     world.says(0, "pcs pcsd status", &["ser2: Online"])?;
-    // what one forgets, all members forget
+    // Deauthenticating a host on one member removes it on all members.
     world.does(0, "pcs host deauth ser2")?;
     world.says(0, "pcs pcsd status", &["ser1: Online", "ser2: Unable to authenticate"])?;
     world.says(1, "pcs pcsd status", &["ser1: Online", "ser2: Unable to authenticate"])?;
@@ -151,7 +152,7 @@ fn two_sites(world: &mut World) -> Told {
             "Cluster name: there",
         ],
     )?;
-    // a site that does not answer is no reason to hide the other
+    // An unreachable site must not hide the status of the other site.
     world.does(2, "pcs cluster stop")?;
     world.refuses(
         0,
@@ -171,7 +172,8 @@ fn orphan(world: &mut World) -> Told {
         world.until_says(1, "pcs status", &["left", "ORPHANED", "blocked"])?;
         world.does(1, clean_up)?;
         world.until_silent(0, "pcs status", "left")?;
-        // The history of one node can outlast the line in the status.
+        // A node's operation history can remain after the resource has disappeared from
+        // `pcs status`.
         world.until_silent(0, "cibadmin --query --scope status", "id=\"left\"")?;
         world.refuses(0, "pcs resource cleanup left", &["Resource 'left' does not exist"])?;
         world.does(home, "rm /run/test-left")?;

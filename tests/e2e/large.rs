@@ -1,4 +1,4 @@
-//! Changes of a size that few people need, and that a script may well make.
+//! Tests of very large configuration changes, such as a script might make.
 
 use crate::world::{Told, World, want};
 
@@ -18,7 +18,7 @@ fn ten_megabytes(world: &mut World) -> Told {
     world.until_idle(0)?;
     let (dc, before) = (world.dc(0)?, elections(world));
     want(before > 0, || "the logs do not say who is DC".to_owned())?;
-    // asked of the DC itself, and of the others
+    // Submit one change on the DC and one on each other node.
     for (round, letter) in ["a", "b", "c"].into_iter().enumerate() {
         let host = (dc + round) % 3;
         world.does(

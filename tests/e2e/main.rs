@@ -1,10 +1,11 @@
-//! Stories on real hosts made of namespaces, each in a lab of its own: real packets, real agents,
-//! the commands a person types.
+//! End-to-end tests on hosts built from Linux namespaces, with real packets, agents and commands.
+//! Each test runs in its own lab.
 //!
-//! The harness is our own, so that a story that lacks a privilege or a package reports itself
-//! ignored with the reason (with SYSTOLE_NO_SKIPS=1 that is a failure). `cargo test --test e2e NAME`
-//! runs one, with SYSTOLE_E2E_SHOW=1 it shows what is typed and said; a failure keeps the hosts' disks
-//! and prints the ends of their logs.
+//! The custom harness reports a test as ignored, with the reason, if a privilege or package is
+//! missing. `SYSTOLE_NO_SKIPS=1` makes such a test fail instead.
+//!
+//! `cargo test --test e2e NAME` runs one test. `SYSTOLE_E2E_SHOW=1` prints all commands and their
+//! output. A failed test keeps the hosts' disks and prints the end of each log.
 
 #![allow(clippy::type_complexity, reason = "a list of stories is a name and a function each")]
 
@@ -58,15 +59,15 @@ use libtest_mimic::{Arguments, Completion, Failed, Trial};
 
 use world::Told;
 
-/// A story that takes this long will never end: it has waits of its own, all bounded. More rounds
-/// of crash and return than usual get more.
+/// The time after which a test is considered hung. `ROUND_TIME_MAX` is added for each
+/// crash-and-reboot round.
 const STORY_TIME_MAX: Duration = Duration::from_secs(420);
 const ROUND_TIME_MAX: Duration = Duration::from_secs(20);
 
-/// The word behind which this program, inside a lab, finds the story to tell.
+/// The command-line option that makes this program run the named test inside a lab.
 const STORY: &str = "--tell";
 
-/// A story: its name is a sentence, what it needs is checked before it is told.
+/// An end-to-end test.
 struct Story {
     name: &'static str,
     tell: fn() -> Told,
@@ -123,7 +124,7 @@ fn main() -> ExitCode {
         return inside(&name.to_string_lossy());
     }
     let mut arguments = Arguments::from_args();
-    // The stories mostly wait, but an unoptimised program wants the whole machine.
+    // The tests mostly wait, but an unoptimized build needs all cores for a single test.
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let at_once =
         if std::env::var_os("SYSTOLE_PROGRAM").is_some() { (2 * cores).min(8) } else { 1 };
@@ -170,7 +171,7 @@ fn main() -> ExitCode {
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
-/// Tells one story in a new lab; what went wrong comes back in a file.
+/// Runs one test in a new lab. The failure message is passed back through a file.
 fn enter(name: &str) -> Result<(), Failed> {
     let report =
         std::env::temp_dir().join(format!("systole-e2e-{}-{name}.report", std::process::id()));
@@ -180,7 +181,7 @@ fn enter(name: &str) -> Result<(), Failed> {
             Path::new("env"),
             &[
                 format!("{REPORT}={}", report.display()).into(),
-                // a shared disk is a file there
+                // In the lab, a shared disk is a regular file.
                 "SYSTOLE_SBD_FILES=512".into(),
                 program.into(),
                 STORY.into(),
@@ -190,7 +191,7 @@ fn enter(name: &str) -> Result<(), Failed> {
         )
     });
     let text = std::fs::read_to_string(&report).unwrap_or_default();
-    // a report that stays in the temporary directory harms nobody
+    // A leftover report in the temporary directory is harmless.
     let _removed = std::fs::remove_file(&report);
     match ended {
         Ok(status) if status.success() => Ok(()),
@@ -200,7 +201,7 @@ fn enter(name: &str) -> Result<(), Failed> {
     }
 }
 
-/// Names the file for the report of a story that failed.
+/// The environment variable with the path of the failure report file.
 const REPORT: &str = "SYSTOLE_E2E_REPORT";
 
 fn inside(name: &str) -> ExitCode {
@@ -221,7 +222,7 @@ fn inside(name: &str) -> ExitCode {
 
 fn report(text: &str) {
     if let Some(path) = std::env::var_os(REPORT) {
-        // without the file the exit status still says that it failed
+        // If the write fails, the exit status still indicates the failure.
         let _written = std::fs::write(path, text);
     }
 }

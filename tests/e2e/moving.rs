@@ -1,4 +1,5 @@
-//! A running cluster of the distribution's Pacemaker moves to Systole, back, and over again.
+//! Tests the migration of a running Pacemaker cluster to Systole, back to Pacemaker, and to Systole
+//! again.
 
 use std::path::Path;
 
@@ -11,7 +12,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
 
 const MOVE: &str = "a_pacemaker_cluster_moves_over_and_back_without_a_stop";
 
-/// Makes a command line use the distribution's tools.
+/// A shell prefix that makes a command use the distribution's tools.
 const THEIRS: &str = "export PATH=/usr/sbin:/usr/bin:/sbin:/bin;";
 
 const RESOURCES: &str = r#"<configuration><crm_config><cluster_property_set id="cib-bootstrap-options">
@@ -23,7 +24,7 @@ const RESOURCES: &str = r#"<configuration><crm_config><cluster_property_set id="
     <rsc_location id="linked" rsc="ruled"><rule id="rule" score="-INFINITY">
     <expression id="expression" attribute="link" operation="not_defined"/></rule></rsc_location></constraints></configuration>"#;
 
-/// Returns what this machine lacks for a story.
+/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
 pub(crate) fn missing(story: &str) -> Option<String> {
     let is_installed = ["/usr/sbin/pacemakerd", "/usr/sbin/corosync"]
         .iter()
@@ -34,7 +35,7 @@ pub(crate) fn missing(story: &str) -> Option<String> {
     })
 }
 
-/// Returns a command line that runs Systole beside the distribution's tools.
+/// Returns a command line that runs the Systole binary with the distribution's tools in `PATH`.
 fn unpacked(arguments: &str) -> String {
     format!("{THEIRS} {} {arguments}", crate::program::path())
 }

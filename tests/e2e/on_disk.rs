@@ -1,5 +1,5 @@
-//! What is on the disks beside the cluster's own log: logs that cannot be written, and a `cib.xml`
-//! that Pacemaker or a person has left.
+//! Tests of files other than the replicated log: unwritable log files, and a `cib.xml` left by
+//! Pacemaker or an administrator.
 
 use crate::world::{Told, World, want};
 
@@ -26,7 +26,7 @@ fn full_log(world: &mut World) -> Told {
         );
         world.does(full, &line)?;
     }
-    // both daemons have something to log
+    // Make both daemons write log messages.
     let work = "crm_resource --refresh --resource r && pcs cluster reload corosync";
     world.does(full, work)?;
     world.until_says(full, "pcs status", &["nothing can be logged in /var/log/pacemaker"])?;
@@ -43,7 +43,7 @@ fn full_log(world: &mut World) -> Told {
     world.never_twice()
 }
 
-/// Writes a `cib.xml` as Pacemaker leaves it.
+/// Writes a `cib.xml` like one left behind by Pacemaker.
 fn leave(world: &World, number: usize, epoch: u32, resource: &str) -> Told {
     let text = format!(
         "<cib crm_feature_set=\"3.16.2\" validate-with=\"pacemaker-3.8\" epoch=\"{epoch}\" \
@@ -120,7 +120,7 @@ fn deleted_files(world: &mut World) -> Told {
     )?;
     world.does(0, "pcs resource create after ocf:test:journal --wait")?;
     world.does(0, "pcs cluster stop --all")?;
-    // Only the log can have the configuration now.
+    // Delete the CIB files, so that the configuration can only come from the replicated log.
     for node in 0..2 {
         world.does(node, "rm -f /var/lib/pacemaker/cib/cib*")?;
     }

@@ -1,4 +1,4 @@
-//! Our own agents, on hosts where no others are installed.
+//! Tests of the built-in resource agents on hosts with no other agents installed.
 
 use crate::world::{Told, World, want};
 
@@ -11,7 +11,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
 
 const TESTER: &str = "ocf_tester_passes_each_of_our_agents";
 
-/// What this machine lacks for one of these stories, with the way to get it.
+/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
 pub(crate) fn missing(story: &str) -> Option<String> {
     let lacks = story == TESTER
         && ["ocf-tester", "xmllint"]
@@ -22,7 +22,7 @@ pub(crate) fn missing(story: &str) -> Option<String> {
     })
 }
 
-/// The parameters of the agents that need some.
+/// The `ocf-tester` options for agents that have required parameters.
 const PARAMETERS: [(&str, &str); 10] = [
     ("IPaddr2", "-o ip=172.25.0.100"),
     ("ClusterMon", "-o htmlfile=/run/cluster.html"),
@@ -36,7 +36,7 @@ const PARAMETERS: [(&str, &str); 10] = [
     ("script", "-o script=/run/service"),
 ];
 
-/// A resource script of Heartbeat.
+/// A Heartbeat resource script.
 const SCRIPT: &str = "#!/bin/sh
 case $1 in
 start) touch /run/service.on;;
@@ -50,7 +50,7 @@ fn tested(world: &mut World) -> Told {
     world.does(0, "chmod 755 /run/service")?;
     let mut failed = Vec::new();
     for (provider, name) in agents::list() {
-        // these two cannot start without what they look after: the kernel's balancer, a disk
+        // These two agents cannot start without IPVS or a disk, respectively.
         let needs = match name {
             "connections" => "test -e /proc/net/ip_vs",
             "HealthSMART" => "command -v smartctl && test -b /dev/sda",
@@ -68,7 +68,8 @@ fn tested(world: &mut World) -> Told {
             PARAMETERS.iter().find(|(known, _)| *known == name).map_or("", |(_, given)| given);
         let said =
             world.run(0, &format!("chmod 755 {file} && ocf-tester -n tried {given} {file}"))?;
-        // Its DTD is that of OCF 1.0, so it refuses the metadata of all agents that use 1.1, Pacemaker's too.
+        // `ocf-tester` uses the OCF 1.0 DTD, so it rejects the metadata of all OCF 1.1 agents,
+        // including Pacemaker's.
         let metadata = agents::metadata(provider, name).unwrap_or_default();
         let is_newer = ["reloadable=", "unique-group="].iter().any(|word| metadata.contains(word))
             || !metadata.contains("<!DOCTYPE");
@@ -104,7 +105,7 @@ fn own(world: &mut World) -> Told {
     }
     let home = world.started(0, "ip")?;
     world.says(home, "ip -o address show dev eth0", &["172.25.0.100/24"])?;
-    // no disk has a petabyte
+    // The disk health must be red, because no disk has a petabyte free.
     let told = ["#health_disk", "red", "ram_total", "tmp_free", "#health-cpu", "#health-iowait"];
     world.until_says(0, "pcs node attribute; crm_mon -1A", &told)?;
     world.until_says(0, "crm_mon -1A", &["ifspeed", "10000"])?;

@@ -1,4 +1,4 @@
-//! Nodes that run on without the others, and an agent that holds up nobody but itself.
+//! Tests of network partitions, and of a hung agent that must not delay other resources.
 
 use std::time::Duration;
 
@@ -23,18 +23,19 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
 
 const MEMBERS: [&str; 3] = ["a", "b", "c"];
 
-/// Makes a group of three and returns where it runs.
+/// Creates a group of three resources and returns the number of the host that runs it.
 fn group(world: &World) -> Told<usize> {
     for member in MEMBERS {
         world.does(0, &format!("pcs resource create {member} ocf:test:journal --group three"))?;
     }
     let home = world.started(0, "c")?;
-    // a node that is cut off later shows only what has reached it
+    // Wait on every node, because a node that is disconnected later shows only the state it has
+    // received.
     (0..world.count()).try_for_each(|number| world.until_idle(number))?;
     Ok(home)
 }
 
-/// What was done on a host since an entry of the journal, as `RESOURCE ACTION begin|end`.
+/// Returns a host's journal entries from index `since`, formatted as `RESOURCE ACTION begin|end`.
 fn done_on(world: &World, name: &str, since: usize) -> Told<Vec<String>> {
     let entries = world.journal.entries()?.into_iter().skip(since);
     let there = entries.filter(|entry| entry.host == name);
@@ -44,7 +45,7 @@ fn done_on(world: &World, name: &str, since: usize) -> Told<Vec<String>> {
 fn cut_off(world: &mut World) -> Told {
     let home = group(world)?;
     let name = world.name(home).to_owned();
-    // another node that is cut off cannot know whether it runs there still
+    // An isolated node cannot know whether the group still runs on the other node.
     let other = (home + 1) % world.count();
     world.host(other).cut(0)?;
     let last_known = format!("Started {name} (UNCLEAN)");
@@ -62,7 +63,7 @@ fn cut_off(world: &mut World) -> Told {
     let reverse =
         ["c stop begin", "c stop end", "b stop begin", "b stop end", "a stop begin", "a stop end"];
     want(done == reverse, || format!("not stopped in reverse order: {done:?}"))?;
-    // it answers, and says what it lacks
+    // The isolated node must still respond and report the missing quorum.
     world.until_says(home, "pcs status", &["WITHOUT quorum", "OFFLINE"])?;
     world.until_says(home, "pcs status", &["Stopped"])?;
     world.online(other, world.count() - 1)?;
@@ -82,7 +83,7 @@ fn frozen(world: &mut World) -> Told {
     let before = world.journal.length()?;
     world.host(home).cut(0)?;
     world.until_says(home, "pcs status", &["WITHOUT quorum"])?;
-    // long enough for stops that should not come: they came within a token in the story above
+    // Wait long enough to see unwanted stops. Without `freeze` they occur within one token timeout.
     pause(Duration::from_secs(5));
     let done = done_on(world, &name, before)?;
     want(done.is_empty(), || format!("frozen, and yet: {done:?}"))?;
@@ -93,7 +94,7 @@ fn frozen(world: &mut World) -> Told {
 fn changed_apart(world: &mut World) -> Told {
     world.does(0, "pcs resource create shared ocf:heartbeat:Dummy")?;
     world.until_idle(0)?;
-    // nobody changes anything: nothing is lost, and nothing is to be said of it
+    // A split without configuration changes loses nothing and must not cause a warning.
     world.host(0).cut(0)?;
     for half in [0, 1] {
         world.until_says(half, "pcs status", &["UNSAFE"])?;
@@ -115,7 +116,7 @@ fn changed_apart(world: &mut World) -> Told {
     world.does(1, "pcs resource create more ocf:heartbeat:Dummy")?;
     world.host(0).mend(0)?;
     world.online(0, 2)?;
-    // the one with fewer changes gives way
+    // The node with fewer changes discards its changes.
     world.until_silent(0, "pcs resource config", "own0")?;
     world.until_says(0, "pcs status", &["cibadmin --patch"])?;
     let file = "$(ls /var/lib/pacemaker/cib/cib-diverged-*.patch)";
@@ -125,7 +126,7 @@ fn changed_apart(world: &mut World) -> Told {
 
 fn loose_cable(world: &mut World) -> Told {
     world.does(1, "pcs cluster config update totem token=8000")?;
-    // a question of the kernel for a peer's address that had no answer is not repeated by itself
+    // Stop the kernel from retrying an unanswered ARP request on its own.
     world.does(0, "echo 600000 > /proc/sys/net/ipv4/neigh/eth0/retrans_time_ms")?;
     let (first, other) = (world.name(0).to_owned(), 1);
     let heard = |state: &str| {
@@ -166,7 +167,7 @@ fn hanging_agent(world: &mut World) -> Told {
     want(!ended, || "the agent had stopped hanging before the others were through".to_owned())
 }
 
-/// corosync.conf has names, and the host that reads it again finds none of them.
+/// Tests reloading a `corosync.conf` whose host names cannot be resolved.
 fn names_not_found(world: &mut World) -> Told {
     world.does(0, "pcs resource create one ocf:test:journal")?;
     let home = world.started(0, "one")?;
@@ -175,7 +176,7 @@ fn names_not_found(world: &mut World) -> Told {
     world.does(home, &format!("mv /etc/hosts /etc/hosts-away && ! getent hosts {other}"))?;
     world.does(home, "corosync-cfgtool -R")?;
     world.wait("the file to be read", || Ok(world.log(home).contains("is read again")))?;
-    // longer than a lost node is waited for
+    // Wait longer than the token timeout.
     pause(Duration::from_secs(3));
     for number in 0..3 {
         world.says(number, "crm_node -p", &["ser1", "ser2", "ser3"])?;

@@ -1,4 +1,4 @@
-//! What an operator does when too few nodes are left, and what the cluster refuses then.
+//! Tests of operator commands after a loss of quorum, including those that the cluster must reject.
 
 use std::time::Duration;
 
@@ -71,7 +71,7 @@ fn other_half(world: &mut World) -> Told {
     world.does(0, "pcs resource create one ocf:test:journal")?;
     let home = world.started(0, "one")?;
     let (left, name) = (1 - home, world.name(home).to_owned());
-    // the other half would fence this one as soon as the switch works again
+    // Without a delay, the peer would fence this node as soon as the power switch works again.
     let delays = format!("pcmk_delay_base='{name}:0s;{}:600s'", world.name(left));
     world.does(0, &format!("pcs stonith update power {delays}"))?;
     world.until_idle(0)?;
@@ -90,7 +90,7 @@ fn other_half(world: &mut World) -> Told {
 }
 
 fn cut_off(world: &mut World) -> Told {
-    // the others would fence it before it could do anything
+    // Without a delay, the other nodes would fence this node before the test could continue.
     world.does(0, "pcs stonith update power pcmk_delay_base='ser1:60s;ser2:0s;ser3:0s'")?;
     world.until_idle(0)?;
     world.host(0).cut(0)?;
@@ -119,7 +119,7 @@ fn lost_for_ever(world: &mut World) -> Told {
     world.started_on(0, "one", 0)?;
     world.does(0, "pcs resource create two ocf:test:journal")?;
     world.does(0, "pcs cluster node remove ser3 --skip-offline")?;
-    // it was not lost after all, and joins with what the cluster has now
+    // A node that was assumed lost comes back and must adopt the current configuration.
     world.cluster.reboot(1)?;
     world.online(0, 2)?;
     world.until_says(1, "pcs resource config", &["two"])?;
@@ -142,7 +142,7 @@ fn two_burnt(world: &mut World) -> Told {
     world.refuses(0, "pcs property set maintenance-mode=true", &["no quorum", "--force"])?;
     world.says(0, "pcs property set maintenance-mode=true --force", &["There is no quorum"])?;
     world.until_says(0, "pcs status", &["Resource management is DISABLED", DECIDED])?;
-    // whoever sits there starts by hand what is needed most, and the cluster leaves it alone
+    // An operator starts a critical resource manually, and the cluster must not stop it.
     world.does(0, "pcs resource debug-start one")?;
     world.host(0).kill(&World::role("node"))?;
     world.until_says(0, "pcs status", &["WITHOUT quorum", DECIDED])?;

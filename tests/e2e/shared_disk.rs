@@ -1,6 +1,8 @@
-//! A node is fenced by its own sbd daemon, which ends the host: because a disk that all nodes share says
-//! so, or because the node is without the others. The disk is a file that all hosts of the lab see, and
-//! the watchdog one that never bites.
+//! Tests of self-fencing with sbd, triggered by a message on a shared disk or by the loss of the
+//! other nodes.
+//!
+//! The shared disk is a file visible to all lab hosts. The watchdog is a dummy, so the sbd daemon
+//! itself shuts the host down.
 
 use std::path::Path;
 
@@ -21,7 +23,7 @@ pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
     }),
 ];
 
-/// Makes a disk; its times are as short as a busy machine allows.
+/// Creates a shared sbd disk with the shortest timeouts that work on a busy machine.
 pub(crate) fn make_disk(world: &World) -> Told<String> {
     let path = lab::enter::directory().join("shared-disk");
     std::fs::write(&path, vec![0; 511 * 512])?;
@@ -30,7 +32,8 @@ pub(crate) fn make_disk(world: &World) -> Told<String> {
     Ok(disk)
 }
 
-/// Begins to watch the disk on a host. Without a disk or a watchdog the daemon refuses.
+/// Starts `sbd watch` on a host, after checking that it refuses to start without a disk or a
+/// watchdog.
 fn watch(world: &World, number: usize, disk: &str) -> Told {
     world.host(number).write_file("/etc/default/sbd", "SBD_WATCHDOG_DEV=/dev/null\n")?;
     world.refuses(number, "sbd watch", &["neither a disk"])?;
@@ -42,7 +45,7 @@ fn watch(world: &World, number: usize, disk: &str) -> Told {
     world.does(number, "sbd ping LOCAL").map(drop)
 }
 
-/// Waits until each node knows that all others would obey their sbd daemons, or be reset by their watchdogs.
+/// Waits until every node sees all other nodes as protected by their sbd daemon or watchdog.
 pub(crate) fn all_are_guarded(world: &World) -> Told {
     let file = "/run/systole/sbd-unguarded";
     let line = format!("[ -e {file} ] && ! grep -q ser {file} && echo all || true");
@@ -77,12 +80,12 @@ fn fenced_through_the_disk(world: &mut World) -> Told {
     for number in 0..2 {
         watch(world, number, &disk)?;
     }
-    // a set-up does not end what the cluster does not start
+    // Cluster setup must not stop an sbd daemon that the cluster did not start.
     world.cluster.set_up("mycluster")?;
     world.does(0, "pgrep -x sbd")?;
     world.cluster.start_all()?;
     world.online(0, 3)?;
-    // who runs without a daemon would live on, and count as off
+    // A node without an sbd daemon would keep running while the cluster considers it fenced.
     world.does(0, "sbd allocate ser3")?;
     world.until_says(0, "sbd message ser3 reset || true", &["ser3 runs without an sbd daemon"])?;
     watch(world, 2, &disk)?;
@@ -91,7 +94,7 @@ fn fenced_through_the_disk(world: &mut World) -> Told {
     let program = world.does(0, "command -v sbd")?.stdout;
     let create = "pcs stonith create disk fence_sbd pcmk_host_list='ser1 ser2 ser3'";
     world.does(0, &format!("{create} devices={disk} sbd_path={}", program.trim()))?;
-    // its monitor refuses a plain file, but the device works
+    // The agent's monitor action rejects a regular file, but fencing still works.
     world.until_says(0, "stonith_admin --list ser3", &["disk"])?;
     world.does(0, "pcs resource create one ocf:test:journal")?;
     // The resource can move while the device fails to start on one node after another.
@@ -100,7 +103,7 @@ fn fenced_through_the_disk(world: &mut World) -> Told {
     let home = world.started(0, "one")?;
     let observer = (home + 1) % 3;
     let name = world.name(home).to_owned();
-    // it runs on, and would go on to serve
+    // The isolated node keeps running and would continue to serve the resource.
     world.host(home).cut(0)?;
     world.moved(observer, "one", home)?;
     want(!world.host(home).is_up(), || format!("{name} was not ended"))?;
@@ -119,7 +122,7 @@ fn fenced_by_the_watchdog(world: &mut World) -> Told {
         world.does(number, "touch /var/lib/watchdog")?;
     }
     world.cluster.set_up("mycluster")?;
-    // a host that stands still for so long is reset, as it should be; a busy machine can have one do so
+    // Use a generous timeout, because a busy machine can stall a host long enough to reset it.
     let enable = "pcs stonith sbd enable watchdog=/var/lib/watchdog SBD_WATCHDOG_TIMEOUT=8";
     world.says(0, enable, &["ser2: SBD pre-enabling checks done", "ser3: sbd enabled"])?;
     world.says(
@@ -131,7 +134,7 @@ fn fenced_by_the_watchdog(world: &mut World) -> Told {
     world.cluster.start_all()?;
     world.says(1, "pcs stonith sbd status", &["ser1: YES | YES | YES", "ser3: YES | YES | YES"])?;
     world.does(0, "pcs cluster enable --all")?;
-    // there is no device, and resources run all the same
+    // Resources must run although no fence device is configured.
     world.does(0, "pcs resource create one ocf:test:journal")?;
     let home = world.started(0, "one")?;
     world.until_says(0, "pcs property config have-watchdog", &["have-watchdog=true"])?;
@@ -146,7 +149,7 @@ fn fenced_by_the_watchdog(world: &mut World) -> Told {
     world.until_says(observer, "pcs stonith history", &["watchdog"])?;
     world.cluster.reboot(home)?;
     world.online(observer, 3)?;
-    // who goes before everything is stopped has not left in order
+    // A node that exits before all its resources have stopped has not shut down cleanly.
     world.does(observer, "pcs property set shutdown-escalation=3s")?;
     let slow = format!("stop_time=600 slow_on={name} op stop timeout=900s");
     world.does(observer, &format!("pcs resource create slow ocf:test:journal {slow}"))?;
@@ -162,11 +165,11 @@ fn fenced_by_the_watchdog(world: &mut World) -> Told {
     world.cluster.reboot(home)?;
     world.online(observer, 3)?;
     world.until_idle(observer)?;
-    // who leaves in order is not reset, and nothing guards a host without a cluster
+    // A clean stop must not reset a node, and sbd must not run while the cluster is stopped.
     world.does(0, "pcs cluster stop --all")?;
     world.says(0, "pcs stonith sbd status", &["ser1: YES | YES |  NO", "ser2: YES | YES |  NO"])?;
     for number in 0..3 {
-        // a watchdog is switched off by this letter, and by no end of a program
+        // Only writing `V` disarms a watchdog. Exiting the process does not.
         world.says(number, "tr -d '\\000' < /var/lib/watchdog", &["V"])?;
     }
     world.says(1, "pcs stonith sbd disable", &["ser1: sbd disabled", "ser3: sbd disabled"])?;

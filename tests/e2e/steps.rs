@@ -1,9 +1,11 @@
-//! Commands one after the other, as a table: the command line, the host it is typed on, what it
-//! must say, and what must then be so. That no command is missing from the tables is a test.
+//! Table-driven command tests.
+//!
+//! Each step has a command line, a host, the expected output and optional postconditions. A
+//! separate test checks that the tables cover every pcs command.
 
 use crate::world::{Told, World, want, wrong};
 
-/// One line that is typed.
+/// A command with its host, expected result and postconditions.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Step {
     on: usize,
@@ -13,7 +15,7 @@ pub(crate) struct Step {
     then: [Option<Then>; 2],
 }
 
-/// What is so once a command has been done, as some host sees it: sooner or later.
+/// A condition on a command's output that must eventually hold after a step.
 #[derive(Clone, Copy, Debug)]
 struct Then {
     on: usize,
@@ -22,17 +24,17 @@ struct Then {
     silent: Option<&'static str>,
 }
 
-/// A command that works.
+/// Creates a step whose command must succeed.
 pub(crate) const fn does(on: usize, line: &'static str, says: &'static [&'static str]) -> Step {
     answers(on, line, 0, says)
 }
 
-/// A command that is refused.
+/// Creates a step whose command must fail with exit status 1.
 pub(crate) const fn refuses(on: usize, line: &'static str, says: &'static [&'static str]) -> Step {
     answers(on, line, 1, says)
 }
 
-/// A command that ends with this status.
+/// Creates a step whose command must exit with `code`.
 pub(crate) const fn answers(
     on: usize,
     line: &'static str,
@@ -43,7 +45,8 @@ pub(crate) const fn answers(
 }
 
 impl Step {
-    /// A host will say all of this.
+    /// Adds the postcondition that the output of `line` on host `on` eventually contains all the
+    /// given strings.
     pub(crate) const fn then(
         self,
         on: usize,
@@ -53,7 +56,8 @@ impl Step {
         self.and(Then { on, line, says, silent: None })
     }
 
-    /// A host will not say this any more.
+    /// Adds the postcondition that the output of `line` on host `on` eventually no longer contains
+    /// `needle`.
     pub(crate) const fn gone(self, on: usize, line: &'static str, needle: &'static str) -> Self {
         self.and(Then { on, line, says: &[], silent: Some(needle) })
     }
@@ -91,12 +95,12 @@ impl Step {
     }
 }
 
-/// Types a table's lines one after the other.
+/// Runs the steps in order.
 pub(crate) fn take(world: &World, steps: &[Step]) -> Told {
     steps.iter().try_for_each(|step| step.take(world))
 }
 
-/// Says whether some step types this command; a word such as `<id>` stands for any.
+/// Returns `true` if a step runs `command`. A placeholder such as `<id>` matches any word.
 fn is_typed(steps: &[&[Step]], command: &str) -> bool {
     let typed = |part: &str| {
         let part = part.trim().trim_start_matches("PATH=/run/bin:$PATH ");
@@ -110,7 +114,8 @@ fn is_typed(steps: &[&[Step]], command: &str) -> bool {
     lines.any(|line| line.split([';', '|', '&', '(']).any(typed))
 }
 
-/// Wants a step for each command of pcs, and one with a node down for each that tells other hosts.
+/// Checks that every pcs command has a step, and that every command that contacts other hosts also
+/// has a step with a node down.
 pub(crate) fn check_complete(all: &[&[Step]], with_a_node_down: &[&[Step]]) -> Told {
     let mut missing = Vec::new();
     let others = crate::absent_steps::TELL_OTHERS;
@@ -118,7 +123,7 @@ pub(crate) fn check_complete(all: &[&[Step]], with_a_node_down: &[&[Step]]) -> T
         if !is_typed(all, &command) {
             missing.push(format!("pcs {command}"));
         }
-        // who can be told to leave some hosts out, or how long to wait for them, tells others
+        // A command with one of these options contacts other hosts.
         let told = ["--skip-offline", "--request-timeout"];
         let told = told.iter().any(|option| arguments.contains(option));
         if (told || others.contains(&command.as_str())) && !is_typed(with_a_node_down, &command) {
@@ -128,7 +133,7 @@ pub(crate) fn check_complete(all: &[&[Step]], with_a_node_down: &[&[Step]]) -> T
     if missing.is_empty() { Ok(()) } else { wrong(format!("no step for:\n{}", missing.join("\n"))) }
 }
 
-/// Proves that the check can fail.
+/// Tests that the coverage check detects missing steps.
 pub(crate) fn check_the_check() -> Told {
     let steps = [does(0, "pcs tag create a b; pcs tag", &[]), does(0, "pcs acl enabled", &[])];
     for (command, typed) in [("tag create", true), ("tag", true), ("acl enable", false)] {

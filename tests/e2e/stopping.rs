@@ -1,4 +1,4 @@
-//! Stopping the cluster where something speaks against it.
+//! Tests of stopping the cluster under adverse conditions.
 
 use std::process::Stdio;
 
@@ -37,14 +37,15 @@ fn forced_stop(world: &mut World) -> Told {
             format!("{resource} was left running: {story:?}")
         })?;
     }
-    // alone, without quorum, with the option as it is typed on the host itself
+    // Force the stop locally on the last node, which has no quorum.
     world.does(0, "pcs cluster stop --force")?;
     world.never_twice()?;
     let left = world.run(0, "ls /run/test-r1 /run/test-r2 /run/test-r3")?;
     want(left.code != 0 && left.stdout.is_empty(), || format!("left running: {}", left.stdout))
 }
 
-/// A daemon that does not hear SIGTERM is only killed half a minute later.
+/// Tests that the daemons unblock an inherited blocked SIGTERM. Otherwise a stop would take 30 s
+/// and end in a kill.
 fn inherited_signals(world: &mut World) -> Told {
     const SIGTERM: u64 = 1 << 14;
     world.does(1, "pcs cluster stop --force")?;
@@ -91,7 +92,7 @@ fn full_disk_of_a_pair(world: &mut World) -> Told {
     world.does(well, "pcs constraint location r prefers ser2=100")?;
     world.started_on(well, "r", sick)?;
     world.fill_the_disk(sick)?;
-    // the log has some room reserved; once that is used up, nothing is committed any more
+    // Use up the space reserved for the replicated log, so that no further change can be committed.
     world.does(
         well,
         "(echo '<crm_config><cluster_property_set id=\"big\"><nvpair id=\"big-1\" name=\"note\" \
@@ -106,7 +107,7 @@ fn full_disk_of_a_pair(world: &mut World) -> Told {
     want(left.code != 0, || "it left what it ran".to_owned())?;
     world.until_says(well, "crmadmin -D", &["ser1"])?;
     world.does(well, "pcs property set cluster-recheck-interval=21min")?;
-    // with a disk again, it is taken in
+    // The node must be able to rejoin once it has disk space.
     world.does(sick, "rm /var/lib/pacemaker/full; pcs cluster start")?;
     world.online(well, 2)?;
     world.until_says(sick, "cibadmin -Q --local", &["21min"])

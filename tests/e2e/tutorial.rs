@@ -1,5 +1,5 @@
-//! The tutorial, word for word as the guides have it, on two and on three nodes; and what only two
-//! nodes know.
+//! Runs the standard tutorial verbatim on two and three nodes, and tests behavior specific to
+//! two-node clusters.
 
 use std::io::Write as _;
 use std::process::Stdio;
@@ -29,7 +29,7 @@ enum Spelling {
     Today,
 }
 
-/// A service as a distribution's init script has it.
+/// An LSB init script for a dummy service.
 const SERVICE: &str = r#"#!/bin/sh
 # A service that is nothing but its pid file.
 case "$1" in
@@ -99,7 +99,7 @@ fn form(world: &World, spelling: Spelling) -> Told {
     Ok(())
 }
 
-/// Types a command at a terminal and answers its questions.
+/// Runs a command in a pseudo-terminal and answers its prompts.
 fn at_a_terminal(world: &World, number: usize, line: &str, answers: &[&str]) -> Told<String> {
     let mut child = world
         .cluster
@@ -109,7 +109,7 @@ fn at_a_terminal(world: &World, number: usize, line: &str, answers: &[&str]) -> 
         .stderr(Stdio::piped())
         .spawn()?;
     if let Some(stdin) = &mut child.stdin {
-        // one at a time, as a person does who waits to be asked
+        // Pause before each line, like a user who waits for the prompt.
         for answer in answers {
             crate::world::pause(std::time::Duration::from_millis(500));
             writeln!(stdin, "{answer}")?;
@@ -161,7 +161,7 @@ fn serve(world: &World) -> Told {
         "pcs resource create apache systemd:httpd op monitor interval=1min",
         &["systemd"],
     )?;
-    // at a terminal the hint comes by itself
+    // `--hints=always` enables the hints that a terminal would get by default.
     world.refuses(
         0,
         "pcs --hints=always resource group add webgroup vip web",
@@ -213,7 +213,8 @@ fn move_about(world: &World, spelling: Spelling) -> Told {
     world.online(0, world.count())?;
     world.until_idle(0)?;
 
-    // what moved is to stay when the constraint that moved it goes again
+    // Set stickiness so that the resource stays on its new node after the move constraint is
+    // cleared.
     match spelling {
         Spelling::Old => {
             world.says(
@@ -248,7 +249,7 @@ fn move_about(world: &World, spelling: Spelling) -> Told {
 
     world.refuses(0, "pcs resource move ClusterIP ser9", &["ser9"])?;
     world.does(0, "pcs resource delete web")?;
-    // what it did is forgotten with it
+    // Deleting a resource must also remove its operation history.
     world.wait("the history of web to go", || {
         let said = world.run(0, "crm_resource -W -r web")?;
         Ok(said.stderr.contains("Resource 'web' not found"))
@@ -290,7 +291,8 @@ fn orderly_leave(world: &mut World) -> Told {
     world.started_on(0, "one", 0)?;
     world.does(0, "pcs resource create two ocf:test:journal")?;
     world.started_on(0, "two", 0)?;
-    // its disk knows that ser2 left in order, so it may serve alone after a reboot
+    // The node's stored state records that ser2 left cleanly, so it may run resources alone after a
+    // reboot.
     world.crash(0)?;
     world.cluster.reboot(0)?;
     world.started_on(0, "one", 0)?;

@@ -1,5 +1,7 @@
-//! Pairs that sbd guards, the built-in fence agents, and the start under systemd. The
-//! watchdog is a plain file; the sbd daemon itself ends a host. `kernels watchdog` has a real watchdog and systemd.
+//! Tests of two-node clusters with sbd, the built-in fence agents, and startup under systemd.
+//!
+//! The watchdog is a regular file, so the sbd daemon itself shuts a host down. `kernels watchdog`
+//! tests a real watchdog and systemd.
 
 use crate::shared_disk::{all_are_guarded, make_disk};
 use crate::world::{Told, World, want};
@@ -35,7 +37,7 @@ fn orderly_stops(world: &mut World) -> Told {
     both_are_guarded(world)?;
     world.refuses(0, "pcs cluster doctor", &warnings)?;
 
-    // ser1 has the lower node id, so it has the tie breaker
+    // The tie breaker is ser1, because it has the lower node id.
     world.does(0, "pcs cluster stop")?;
     world.started_on(1, "one", 1)?;
     world.until_says(0, "pgrep -l -x sbd-feeder", &["sbd-feeder"])?;
@@ -43,7 +45,7 @@ fn orderly_stops(world: &mut World) -> Told {
     world.does(0, "pcs cluster start")?;
     world.until_says(0, "pcs status", &["WITHOUT quorum"])?;
     world.refuses(0, "pgrep -x sbd-feeder", &[])?;
-    // a mistake in the file counts only from the next start of the cluster
+    // An error in the sbd settings must have no effect until the cluster is next started.
     world
         .does(1, "cp /etc/default/sbd /run/sbd; echo SBD_WATCHDOG_DEV=/none >> /etc/default/sbd")?;
     world.host(1).kill("sbd watch")?;
@@ -61,14 +63,14 @@ fn orderly_stops(world: &mut World) -> Told {
     both_are_guarded(world)?;
     want(world.host(0).is_up() && world.host(1).is_up(), || "a host was reset".to_owned())?;
 
-    // the tie breaker is back with ser1, so a real loss resets ser2
+    // The tie breaker is ser1 again, so a real partition resets ser2.
     world.host(1).cut(0)?;
     world.wait("the reset of ser2", || Ok(!world.host(1).is_up()))?;
     world.started_on(0, "one", 0)?;
     world.never_twice()
 }
 
-/// A fence agent that notes the disks that its environment names.
+/// A fence agent that records its action and the value of `SBD_DEVICE`.
 const NOTING_AGENT: &str = r#"#!/bin/sh
 action=$(sed -n 's/^action=//p')
 echo "$action $SBD_DEVICE" >> /run/noted
@@ -119,7 +121,7 @@ fn built_in_agents(world: &mut World) -> Told {
 
 fn under_systemd(world: &mut World) -> Told {
     let units = format!("{SOURCES}/pcsd/units");
-    // systemd passes an automatic restart on along these dependencies
+    // These dependency types would make systemd propagate an automatic restart.
     let strict = "^(Requires|RequiredBy|Requisite|BindsTo|PartOf|PropagatesStopTo)=";
     let found = world.run(0, &format!("grep -E '{strict}' {units}/*.service"))?;
     want(found.code == 1, || found.both())?;

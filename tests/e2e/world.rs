@@ -1,4 +1,5 @@
-//! What a story stands on: hosts with the product, commands with what they must say, waits that end.
+//! The fixture for end-to-end tests: lab hosts running Systole, command assertions, and waits with
+//! timeouts.
 
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -8,10 +9,10 @@ use std::time::{Duration, Instant};
 
 use lab::{Cluster, ClusterPlan, Host, Journal, LabError, PowerSwitch, Said};
 
-/// What a story returns.
+/// The result of an end-to-end test or helper.
 pub(crate) type Told<T = ()> = Result<T, Trouble>;
 
-/// What went wrong, in words.
+/// The failure message of a test.
 #[derive(Debug)]
 pub(crate) struct Trouble(pub(crate) String);
 
@@ -33,20 +34,20 @@ impl From<String> for Trouble {
     }
 }
 
-/// Ends a story with what is wrong.
+/// Returns a test failure with the given message.
 pub(crate) fn wrong<T>(text: impl Into<String>) -> Told<T> {
     Err(Trouble(text.into()))
 }
 
-/// Wants something to be so.
+/// Returns a test failure with the message from `text` if the condition is false.
 pub(crate) fn want(so: bool, text: impl FnOnce() -> String) -> Told {
     if so { Ok(()) } else { Err(Trouble(text())) }
 }
 
-/// How long anything may take that should be quick, on a machine that is busy with other things.
+/// The timeout for all waits. It is generous so that tests pass on a busy machine.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
 
-/// What this machine lacks, with the way to get it.
+/// Returns a missing prerequisite of the lab and how to install it, or `None` if the tests can run.
 pub(crate) fn missing() -> Option<String> {
     if let Err(error) = lab::enter::check() {
         return Some(error.to_string());
@@ -67,10 +68,10 @@ pub(crate) fn missing() -> Option<String> {
         })
 }
 
-/// Where the hosts' disks are, for the report of a story that never ends.
+/// The directory with the hosts' disks, used to report the logs of a test that times out.
 static DIRECTORY: Mutex<Option<PathBuf>> = Mutex::new(None);
 
-/// Ends this program, and with it the lab, when a story takes too long.
+/// Starts a thread that reports a failure and aborts the process, and thus the lab, after `time`.
 pub(crate) fn limit(time: Duration, report: fn(&str)) {
     std::thread::spawn(move || {
         pause(time);
@@ -83,13 +84,13 @@ pub(crate) fn limit(time: Duration, report: fn(&str)) {
     });
 }
 
-/// Lists the processes of the lab, with what each waits for.
+/// Lists the lab's processes with their states and wait channels.
 fn processes() -> String {
     let listed = Command::new("ps").args(["-eo", "pid,ppid,stat,wchan:24,etimes,args"]).output();
     listed.map_or_else(|e| e.to_string(), |said| String::from_utf8_lossy(&said.stdout).into_owned())
 }
 
-/// Hosts, what was typed on them, and the journal of the test agent.
+/// The fixture of one test: the lab hosts, their power switch and the test agent's journal.
 pub(crate) struct World {
     pub(crate) cluster: Cluster,
     pub(crate) journal: Journal,
@@ -98,7 +99,7 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// Boots hosts with pcsd; there is no cluster yet.
+    /// Boots hosts that run pcsd but have no cluster yet.
     pub(crate) fn boot(nodes: u8, links: u8) -> Told<Self> {
         Self::boot_with(ClusterPlan { nodes, links, token_ms: Some(1000), own_agents: false })
     }
@@ -108,7 +109,7 @@ impl World {
         *DIRECTORY.lock().unwrap_or_else(PoisonError::into_inner) = Some(directory.clone());
         let journal = Journal::install(&directory)?;
         let noted = journal.clone();
-        // a journal that cannot be written has the story fail anyway
+        // Ignore write errors, because an unwritable journal fails the test anyway.
         let power = PowerSwitch::install(&directory, move |host| drop(noted.lost(host)))?;
         let program = PathBuf::from(crate::program::path());
         let cluster = match Cluster::boot(plan, &program, &directory) {
@@ -121,13 +122,13 @@ impl World {
         Ok(Self { cluster, journal, power, directory })
     }
 
-    /// Tells a story on fresh hosts; when it fails, the hosts' logs come with the reason.
+    /// Runs a test on freshly booted hosts. A failure message includes the hosts' logs.
     pub(crate) fn tell(nodes: u8, links: u8, story: impl FnOnce(&mut Self) -> Told) -> Told {
         Self::boot(nodes, links)?.told(story)
     }
 
     fn told(mut self, story: impl FnOnce(&mut Self) -> Told) -> Told {
-        // the reason last: who shows a part of a long output shows its end
+        // Put the failure message last, because truncated output usually keeps the end.
         story(&mut self)
             .or_else(|Trouble(text)| wrong(format!("{}\n{text}", logs(&self.directory))))
     }
@@ -139,7 +140,7 @@ impl World {
         self.does(0, "pcs property set stonith-enabled=false").map(drop)
     }
 
-    /// Tells a story on a running cluster whose hosts have no agents but our own.
+    /// Runs a test on a running two-node cluster that has only the built-in resource agents.
     pub(crate) fn tell_without_installed_agents(story: impl FnOnce(&mut Self) -> Told) -> Told {
         let plan = ClusterPlan { nodes: 2, links: 1, token_ms: Some(1000), own_agents: true };
         Self::boot_with(plan)?.told(|world| {
@@ -148,7 +149,7 @@ impl World {
         })
     }
 
-    /// Tells a story on a running cluster without fencing, enabled on every node.
+    /// Runs a test on a running cluster that starts at boot and has fencing disabled.
     pub(crate) fn tell_formed(nodes: u8, links: u8, story: impl FnOnce(&mut Self) -> Told) -> Told {
         Self::tell(nodes, links, |world| {
             world.form()?;
@@ -156,7 +157,7 @@ impl World {
         })
     }
 
-    /// Tells a story on a running cluster with a fence device that acts on every node.
+    /// Runs a test on a running cluster with a fence device for all nodes.
     pub(crate) fn tell_fenced(nodes: u8, story: impl FnOnce(&mut Self) -> Told) -> Told {
         Self::tell(nodes, 1, |world| {
             world.cluster.set_up("mycluster")?;
@@ -168,22 +169,20 @@ impl World {
         })
     }
 
-    /// Returns how many hosts there are.
+    /// Returns the number of hosts.
     pub(crate) fn count(&self) -> usize {
         self.cluster.lab.hosts().len()
     }
 
-    /// Returns a host.
     pub(crate) fn host(&self, number: usize) -> &Host {
         &self.cluster.lab.hosts()[number]
     }
 
-    /// Returns a host's name.
     pub(crate) fn name(&self, number: usize) -> &str {
         self.host(number).name()
     }
 
-    /// Runs a command, whatever comes of it.
+    /// Runs a command on a host without checking its exit status.
     pub(crate) fn run(&self, number: usize, line: &str) -> Told<Said> {
         let said = self.cluster.run(number, line)?;
         if std::env::var_os("SYSTOLE_E2E_SHOW").is_some() {
@@ -201,14 +200,14 @@ impl World {
         Ok(said)
     }
 
-    /// Runs a command that must succeed and say all of this.
+    /// Runs a command that must succeed and print all `needles`.
     pub(crate) fn says(&self, number: usize, line: &str, needles: &[&str]) -> Told<Said> {
         let said = self.does(number, line)?;
         self.holds(number, line, &said, needles)?;
         Ok(said)
     }
 
-    /// Runs a command that must fail and say all of this.
+    /// Runs a command that must fail and print all `needles`.
     pub(crate) fn refuses(&self, number: usize, line: &str, needles: &[&str]) -> Told<Said> {
         let said = self.run(number, line)?;
         want(said.code > 0, || {
@@ -231,7 +230,7 @@ impl World {
         })
     }
 
-    /// Repeats a command until what it says is as wanted.
+    /// Repeats a command until its output satisfies the predicate.
     pub(crate) fn until(
         &self,
         number: usize,
@@ -242,7 +241,7 @@ impl World {
         Ok(self.cluster.wait(number, PATIENCE, what, is_it, line)?)
     }
 
-    /// Repeats a command until it says all of this.
+    /// Repeats a command until its output contains all `needles`.
     pub(crate) fn until_says(&self, number: usize, line: &str, needles: &[&str]) -> Told {
         let all = needles.join("` and `");
         self.until(number, line, &format!("`{all}`"), |said| {
@@ -251,25 +250,27 @@ impl World {
         })
     }
 
-    /// Repeats a command until it no longer says this.
+    /// Repeats a command until its output no longer contains `needle`.
     pub(crate) fn until_silent(&self, number: usize, line: &str, needle: &str) -> Told {
         self.until(number, line, &format!("no `{needle}`"), |said| !said.both().contains(needle))
     }
 
-    /// Waits until something is so; `what` names it.
+    /// Waits until the condition is true. `what` describes the condition in the timeout message.
     pub(crate) fn wait(&self, what: &str, mut is_so: impl FnMut() -> Told<bool>) -> Told {
         wait_until(what, PATIENCE, &mut is_so)
     }
 
-    /// Returns where a resource runs and nothing is done to it any more: for Pacemaker's tools one
-    /// whose start is under way runs already.
+    /// Returns the host that runs `resource`, or `None` if it is stopped or has a pending
+    /// operation.
+    ///
+    /// Pacemaker's tools already report a resource as running while its start is pending.
     fn at_home(&self, number: usize, resource: &str) -> Told<Option<usize>> {
         let home = self.cluster.home_of(number, resource)?;
         let operations = self.run(number, &format!("crm_resource -O -r {resource}"))?;
         Ok(home.filter(|_| !operations.stdout.contains("): pending")))
     }
 
-    /// Waits until a resource runs on a host, its start done, and returns which.
+    /// Waits until `resource` has finished starting, and returns the number of its host.
     pub(crate) fn started(&self, number: usize, resource: &str) -> Told<usize> {
         let mut home = None;
         self.wait(&format!("{resource} to run"), || {
@@ -279,22 +280,21 @@ impl World {
         home.ok_or_else(|| Trouble(format!("{resource} runs nowhere")))
     }
 
-    /// Waits until a resource runs on this host, its start done.
+    /// Waits until `resource` has finished starting on the host `home`.
     pub(crate) fn started_on(&self, number: usize, resource: &str, home: usize) -> Told {
         self.wait(&format!("{resource} to run on {}", self.name(home)), || {
             Ok(self.at_home(number, resource)? == Some(home))
         })
     }
 
-    /// Waits until a resource runs on another host than before, its start done.
+    /// Waits until `resource` has finished starting on a host other than `from`.
     pub(crate) fn moved(&self, number: usize, resource: &str, from: usize) -> Told {
         self.wait(&format!("{resource} to run elsewhere than on {}", self.name(from)), || {
             Ok(self.at_home(number, resource)?.is_some_and(|now| now != from))
         })
     }
 
-    /// Gives a host whose cluster is stopped a small disk of its own for the cluster's state, and
-    /// starts it again.
+    /// Moves a stopped node's state directory to a 16 MiB tmpfs and starts the node.
     pub(crate) fn on_a_small_disk(&self, number: usize) -> Told {
         self.does(
             number,
@@ -304,30 +304,32 @@ impl World {
         self.does(number, "pcs cluster start").map(drop)
     }
 
-    /// Fills that disk; whatever does not fit is no failure.
+    /// Fills the file system that holds `/var/lib/pacemaker` on a host.
     pub(crate) fn fill_the_disk(&self, number: usize) -> Told {
         self.run(number, "head -c 20m /dev/zero > /var/lib/pacemaker/full 2>/dev/null").map(drop)
     }
 
-    /// Waits until nothing is under way and nobody plans, as a node sees it.
+    /// Waits until the given node sees no pending actions or scheduler runs.
     pub(crate) fn until_idle(&self, number: usize) -> Told {
         self.does(number, "crm_resource --wait --timeout 60s").map(drop)
     }
 
-    /// Waits until a node has the configuration that another one has. A change is answered when a majority has it,
-    /// so a story that asks elsewhere at once may ask before it has arrived there.
+    /// Waits until two nodes have the same configuration.
+    ///
+    /// A change is acknowledged once a majority has it, so an immediate query on another node may
+    /// return stale data.
     pub(crate) fn catch_up(&self, number: usize, with: usize) -> Told {
         let of = |host| self.does(host, "cibadmin -Q --scope configuration").map(|s| s.stdout);
         self.wait("the same configuration on both", || Ok(of(number)? == of(with)?))
     }
 
-    /// Waits until this many nodes are online with a DC, as one of them sees it.
+    /// Waits until the given node sees `count` nodes online and a DC.
     pub(crate) fn online(&self, number: usize, count: usize) -> Told {
         self.cluster.wait_online(number, count, PATIENCE)?;
         self.wait("a DC", || Ok(self.cluster.dc(number)?.is_some()))
     }
 
-    /// Returns the DC's number, as a node sees it.
+    /// Waits until the given node sees a DC, and returns the DC's host number.
     pub(crate) fn dc(&self, number: usize) -> Told<usize> {
         let mut dc = None;
         self.wait("a DC", || {
@@ -337,30 +339,31 @@ impl World {
         dc.ok_or_else(|| Trouble("there is no DC".to_owned()))
     }
 
-    /// Power loss of a host, noted in the journal: nothing runs there any more.
+    /// Simulates a power loss of a host and records it in the journal.
     pub(crate) fn crash(&mut self, number: usize) -> Told {
         let name = self.name(number).to_owned();
         let journal = &self.journal;
         Ok(self.cluster.lab.host(&name)?.crash_and(|| journal.lost(&name))??)
     }
 
-    /// Wants that no resource was ever active on two hosts at once.
+    /// Checks that no resource was ever active on two hosts at once.
     pub(crate) fn never_twice(&self) -> Told {
         Ok(self.journal.check_never_twice()?)
     }
 
-    /// Returns what this host's node daemon and executor logged.
+    /// Returns the log of a host's node daemon and executor.
     pub(crate) fn log(&self, number: usize) -> String {
         self.cluster.log(number)
     }
 
-    /// Returns how the command lines of this host's node daemon, executor or scheduler look.
+    /// Returns the command-line pattern that matches the node daemon, executor or scheduler
+    /// process.
     pub(crate) fn role(role: &str) -> String {
         format!("systole {role}")
     }
 }
 
-/// Waits until something is so, at most as long as said.
+/// Polls a condition until it is true or the timeout expires.
 pub(crate) fn wait_until(
     what: &str,
     patience: Duration,
@@ -376,7 +379,7 @@ pub(crate) fn wait_until(
     Ok(())
 }
 
-/// The ends of all logs of all hosts.
+/// Returns the last lines of every log on every host.
 fn logs(directory: &std::path::Path) -> String {
     let mut text = format!("\nThe hosts' disks are kept in {}\n", directory.display());
     let listed = Command::new("find")
@@ -393,7 +396,7 @@ fn logs(directory: &std::path::Path) -> String {
         let whole = String::from_utf8_lossy(&whole);
         let lines: Vec<&str> = whole.lines().collect();
         let shown = &lines[lines.len().saturating_sub(LOG_LINES)..];
-        // writing to a String cannot fail
+        // Writing to a `String` cannot fail.
         let _infallible = writeln!(text, "--- {file}\n{}", shown.join("\n"));
     }
     text
@@ -404,7 +407,7 @@ fn show(text: &str) {
     eprintln!("{text}");
 }
 
-/// How much of the end of each log a report shows.
+/// The number of lines from the end of each log that a failure report shows.
 const LOG_LINES: usize = 60;
 
 #[allow(clippy::disallowed_methods, reason = "a test has no executor to block")]

@@ -1,23 +1,24 @@
-//! What `cibadmin --show-access` prints: the configuration, marked with what a user may do where.
+//! Formats the output of `cibadmin --show-access`: the CIB annotated with a user's access rights.
 
 use std::io::IsTerminal as _;
 
 use cib::acl::{Grant, Grants};
 use cib::{Content, Element};
 
-/// How the marks are written.
+/// The format of the access annotations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Style {
-    /// Lines of their own.
+    /// Separate marker lines.
     Text,
-    /// Green what may be written, blue what may be read, red what may not.
+    /// Green for writable, blue for readable and red for denied.
     Color,
-    /// Names in XML namespaces.
+    /// XML namespace prefixes on the element names.
     Namespace,
 }
 
 impl Style {
-    /// Reads the value of the option; without one, or `auto`, a terminal gets colors.
+    /// Parses the value of `--show-access`. The default, `auto`, uses colors if stdout is a
+    /// terminal.
     pub(crate) fn read(value: Option<&str>) -> Option<Self> {
         match value.unwrap_or("auto") {
             "text" => Some(Self::Text),
@@ -30,7 +31,7 @@ impl Style {
     }
 }
 
-/// What a mark looks like in each style.
+/// The annotation for one access level in each style.
 struct Mark {
     namespace: &'static str,
     line: &'static str,
@@ -46,10 +47,10 @@ const DENIED: Mark =
 const MARKS: [Mark; 3] = [WRITABLE, READABLE, DENIED];
 const NO_COLOR: &str = "\x1b[0m";
 
-/// Before the kind of access, in the names of elements.
+/// The start of each namespace prefix. The access level follows it.
 const PREFIX: &str = "pcmk-access-";
 
-/// Writes the configuration as this user may use it.
+/// Returns the CIB annotated with the access rights of `user`.
 pub(crate) fn print(document: &Element, user: &str, grants: &Grants, style: Style) -> String {
     let mut marked = mark(document, &mut Vec::new(), None, grants);
     let mut out = format!("<!-- ACLs as evaluated for user {user} -->\n");
@@ -67,7 +68,8 @@ pub(crate) fn print(document: &Element, user: &str, grants: &Grants, style: Styl
     out
 }
 
-/// Puts the kind of access before the name of each element for which it is another one than above.
+/// Returns a copy of `element` in which each element whose access level differs from its parent's
+/// has a namespace prefix.
 fn mark(
     element: &Element,
     place: &mut Vec<usize>,
@@ -98,7 +100,8 @@ fn mark(
     marked
 }
 
-/// Writes one line of marked XML in another style; `open` holds the marks of the elements around it.
+/// Converts one line of prefixed XML to the text or color style. `open` holds the marks of the
+/// enclosing elements.
 fn write_line(line: &str, style: Style, open: &mut Vec<&Mark>, out: &mut String) {
     let tag = line.trim_start();
     let indent = &line[..line.len() - tag.len()];
@@ -119,7 +122,7 @@ fn write_line(line: &str, style: Style, open: &mut Vec<&Mark>, out: &mut String)
         out.push_str(&format!("{indent}{}{start}{name}{after}\n", mark.color));
     } else {
         if is_new {
-            // set off from what is before it
+            // Separate the marker from the preceding output with a blank line.
             let space = if open.is_empty() { String::new() } else { format!("{indent}\n") };
             out.push_str(&format!("{space}{indent}{}\n", mark.line));
         }

@@ -1,4 +1,4 @@
-//! What a tool says: text for people and scripts, and how it exits.
+//! The output and exit status of a tool, and the reading of XML input.
 
 use std::io::Write as _;
 
@@ -9,7 +9,7 @@ use client::cib_source::{self, SourceError};
 
 use super::options::Options;
 
-/// What a tool printed and how it exits.
+/// The stdout, stderr and exit status of a tool.
 #[derive(Debug, Default)]
 pub(crate) struct Answer {
     pub(crate) out: String,
@@ -18,28 +18,28 @@ pub(crate) struct Answer {
 }
 
 impl Answer {
-    /// Text for standard output, success.
+    /// Creates a successful result that prints `out` to stdout.
     pub(crate) fn text(out: impl Into<String>) -> Self {
         Self { out: out.into(), ..Self::default() }
     }
 
-    /// A line for standard error, and how to exit.
+    /// Creates a failure that prints `line` to stderr and exits with `code`.
     pub(crate) fn fail(code: ExitCode, line: impl std::fmt::Display) -> Self {
         Self { err: format!("{line}\n"), code: Some(code), ..Self::default() }
     }
 
-    /// Prints it and returns the exit status.
+    /// Writes the output and returns the exit status.
     pub(crate) fn print(self) -> ExitCode {
         let code = self.code.unwrap_or(ExitCode::Ok);
         let told = std::io::stderr().lock().write_all(self.err.as_bytes());
         let mut stdout = std::io::stdout().lock();
         let written = stdout.write_all(self.out.as_bytes()).and_then(|()| stdout.flush());
         match written.and(told) {
-            // a reader that went away early (`| head`) is no error of ours
+            // A broken pipe, as with `| head`, is not an error.
             Err(error)
                 if error.kind() != std::io::ErrorKind::BrokenPipe && code == ExitCode::Ok =>
             {
-                // where stderr is the one that failed, the exit status has to do
+                // If stderr itself has failed, only the exit status can report the error.
                 let _untold = writeln!(std::io::stderr(), "the output is not complete: {error}");
                 ExitCode::IoErr
             }
@@ -48,38 +48,37 @@ impl Answer {
     }
 }
 
-/// The version of Pacemaker whose tools these stand for.
+/// The Pacemaker version with which these tools are compatible.
 pub(crate) const VERSION_NUMBER: &str = "3.0.1";
 
-/// What all tools answer to `--version`.
+/// The output of `--version`.
 pub(crate) const VERSION: &str = concat!(
     "Pacemaker 3.0.1 (Systole ",
     env!("CARGO_PKG_VERSION"),
     ")\nCompatible with the tools written by Andrew Beekhof and the Pacemaker project contributors\n"
 );
 
-/// Why there is no XML where some was given.
+/// An error in reading a tool's XML input.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum InputError {
-    /// It could not be read.
+    /// The input could not be read.
     #[error("Couldn't parse input from {from}: {why}")]
     Unreadable {
-        /// A file, or what stands for one.
+        /// The file name or a description of the input, such as `STDIN`.
         from: String,
-        /// Why.
+        /// The error message.
         why: String,
     },
-    /// It is no XML.
+    /// The input is not well-formed XML.
     #[error("Couldn't parse input from {from}: {why}")]
     Malformed {
-        /// A file, or what stands for one.
+        /// The file name or a description of the input, such as `STDIN`.
         from: String,
-        /// Where and why.
         why: cib::ParseError,
     },
 }
 
-/// The XML that `-x`, `-X` or `-p` gives; none when none of them is there.
+/// Reads the XML given with `-x`, `-X` or `-p`. Returns `None` if none of these options is present.
 pub(crate) fn xml_input(options: &Options) -> Option<Result<Element, InputError>> {
     let parse = |from: &str, text: &str| {
         cib::parse(text).map_err(|why| InputError::Malformed { from: from.to_owned(), why })

@@ -1,4 +1,4 @@
-//! `attrd_updater`: attributes of nodes that live as long as their membership. Agents call it.
+//! `attrd_updater`: queries and changes transient node attributes. Resource agents call this tool.
 
 use std::fmt::Write as _;
 
@@ -42,7 +42,7 @@ const SPECS: [Spec; 24] = [
     ('z', "utilization", Takes::Nothing),
 ];
 
-/// Runs the tool.
+/// Runs `attrd_updater`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -64,7 +64,7 @@ fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, A
         "refresh",
     ]);
     if written == Some("refresh") {
-        // every member always holds all values
+        // A refresh has nothing to do, because every member always holds all values.
         Live::connect(TOOL).map_err(|error| unreachable(&error))?;
         return Ok(Answer::default());
     }
@@ -98,7 +98,8 @@ fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, A
     change(&mut live, request).map(|()| Answer::default())
 }
 
-/// Checks what a caller wants to wait for. A change is answered when this node has it.
+/// Validates `--wait`. Only `no` and `local` are supported, because a change is acknowledged once
+/// the local node has it.
 pub(crate) fn check_wait(tool: &str, options: &Options) -> Result<(), Answer> {
     let why = match options.value("wait") {
         None | Some("no" | "local") => return Ok(()),
@@ -110,7 +111,7 @@ pub(crate) fn check_wait(tool: &str, options: &Options) -> Result<(), Answer> {
     Err(Answer::fail(ExitCode::Usage, format!("{tool}: {why}")))
 }
 
-/// Changes all attributes of a node whose name matches.
+/// Updates or deletes all attributes of a node whose names match `pattern`.
 fn change_matching(options: &Options, written: &str, pattern: &str) -> Result<Answer, Answer> {
     let names = regex::Regex::new(pattern).map_err(|error| {
         Answer::fail(
@@ -127,8 +128,8 @@ fn change_matching(options: &Options, written: &str, pattern: &str) -> Result<An
     Ok(Answer::default())
 }
 
-/// The node whose attribute is meant: the one that is named, else the one an agent works for,
-/// else (empty) this one.
+/// Returns the target node: `--node`, or else the node of the calling resource agent. An empty
+/// string means the local node.
 pub(crate) fn node_of(options: &Options) -> String {
     match options.value("node") {
         None | Some("" | "auto" | "localhost") => {
@@ -181,7 +182,7 @@ fn request(
     Ok(request)
 }
 
-/// Sets or takes away an attribute; says why where that failed.
+/// Sends a request to set or delete a transient attribute.
 pub(crate) fn change(live: &mut Live, request: AttributeRequest) -> Result<(), Answer> {
     let value = if request.verb == Verb::Delete as i32 { "(null)" } else { request.value.as_str() };
     let what = format!("{}={value}", request.name);

@@ -1,30 +1,30 @@
-//! Where in the document an attribute of a node or an option of the cluster stands.
+//! Locates node attributes and cluster options in the CIB.
 
 use cib::Element;
 
 use super::resource_parameters::pair_id;
 
-/// The sections that hold attributes.
+/// A CIB section that holds attributes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Section {
-    /// Options of the cluster.
+    /// Cluster options.
     Options,
-    /// Attributes of nodes.
+    /// Permanent node attributes.
     Nodes,
-    /// What nodes can carry.
+    /// Node utilization attributes.
     Utilization,
-    /// Attributes of nodes that live as long as their membership.
+    /// Transient node attributes.
     Status,
-    /// Meta attributes of all resources.
+    /// Default meta-attributes of resources.
     ResourceDefaults,
-    /// Attributes of all operations.
+    /// Default attributes of operations.
     OperationDefaults,
-    /// Attributes of tickets.
+    /// Ticket attributes.
     Tickets,
 }
 
 impl Section {
-    /// Returns the section that a word names.
+    /// Parses a section name or lifetime from the command line.
     pub(super) fn of(word: &str) -> Option<Self> {
         Some(match word {
             "crm_config" => Self::Options,
@@ -37,7 +37,7 @@ impl Section {
         })
     }
 
-    /// Returns the name that is shown.
+    /// Returns the section name used in output.
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Options => "crm_config",
@@ -49,12 +49,12 @@ impl Section {
         }
     }
 
-    /// Returns the section of the document.
+    /// Returns the name of the CIB section that contains these attributes.
     pub(super) fn document_section(self) -> &'static str {
         if self == Self::Tickets { "status" } else { self.name() }
     }
 
-    /// Tells whether each node has its own.
+    /// Returns `true` if the attributes belong to a specific node.
     pub(super) fn is_of_a_node(self) -> bool {
         matches!(self, Self::Nodes | Self::Utilization | Self::Status)
     }
@@ -69,28 +69,28 @@ impl Section {
     }
 }
 
-/// Which attribute is meant.
+/// The criteria that select attributes in the CIB.
 #[derive(Debug)]
 pub(super) struct Place {
     pub(super) section: Section,
-    /// The number of the node, where one is meant.
+    /// The node id, for a per-node section.
     pub(super) node: Option<String>,
-    /// Only in this set.
+    /// The id of the attribute set to search, or `None` for all sets.
     pub(super) set: Option<String>,
-    /// Only the pair with this id.
+    /// The id of the `nvpair` to match, or `None` for any.
     pub(super) id: Option<String>,
     pub(super) name: Option<String>,
     pub(super) pattern: Option<regex::Regex>,
 }
 
-/// Returns the number of a node.
+/// Returns the id of the node with the given name.
 pub(super) fn node_id(document: &Element, name: &str) -> Option<String> {
     let nodes = status::nodes::known(document);
     nodes.into_iter().find(|node| node.name == name).map(|node| node.id)
 }
 
 impl Place {
-    /// Returns the element that holds the sets.
+    /// Returns the parent element of the attribute sets.
     fn owner<'a>(&self, document: &'a Element) -> Option<&'a Element> {
         let node = |list: &'a Element, name: &str| {
             list.children().find(|e| e.name() == name && e.id() == self.node.as_deref())
@@ -109,7 +109,7 @@ impl Place {
         }
     }
 
-    /// Returns the pairs that are meant.
+    /// Returns the matching `nvpair` elements.
     pub(super) fn find<'a>(&self, document: &'a Element) -> Vec<&'a Element> {
         let kind = self.section.set_kind();
         let Some(owner) = self.owner(document) else { return Vec::new() };
@@ -144,8 +144,8 @@ impl Place {
         }
     }
 
-    /// Makes an attribute that is not there yet, in its set and what holds that; none where the
-    /// node or the name is missing.
+    /// Builds the XML for a new attribute, wrapped in its set and the set's parents. Returns `None`
+    /// if the node or the name is missing.
     pub(super) fn new_pair(&self, document: &Element, value: &str) -> Option<Element> {
         let name = self.name.as_deref()?;
         let set_id = self.set.clone().unwrap_or_else(|| self.usual_set());

@@ -1,4 +1,4 @@
-//! `crm_master`, `crm_standby` and `crm_failcount`: `crm_attribute` for one purpose each.
+//! `crm_master`, `crm_standby` and `crm_failcount`: specialized front ends for node attributes.
 
 use model::ExitCode;
 use wire::tools::action::{Kind, Target};
@@ -63,7 +63,7 @@ Options:
 `crm_attribute --promotion` does the same, and means reboot where nothing is said.
 ";
 
-/// Passes on the options that `crm_attribute` has too.
+/// Returns the given options as arguments for `crm_attribute`.
 fn passed(options: &Options, names: &[&'static str]) -> Vec<String> {
     names
         .iter()
@@ -89,7 +89,8 @@ fn master(arguments: &[String]) -> Result<Answer, Answer> {
     let names = ["query", "delete", "update", "lifetime", "node", "default", "id", "quiet"];
     let mut words = vec![format!("--promotion={resource}")];
     words.extend(passed(&options, &names));
-    // as scripts know it; the other name means until the node leaves
+    // Scripts expect `crm_master` to default to `forever`, but `crm_attribute --promotion` defaults
+    // to `reboot`.
     if !options.has("lifetime") {
         words.push("--lifetime=forever".to_owned());
     }

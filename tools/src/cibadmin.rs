@@ -1,4 +1,4 @@
-//! `cibadmin`: asks the document and changes it.
+//! `cibadmin`: queries and modifies the CIB.
 
 use std::fmt::Write as _;
 
@@ -68,7 +68,7 @@ const COMMANDS: [&str; 13] = [
     "md5-sum-versioned",
 ];
 
-/// Runs the tool.
+/// Runs `cibadmin`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).print()
 }
@@ -166,7 +166,7 @@ fn request(command: &str, options: &Options, xml: Option<Element>) -> Result<Req
         }
         "replace" => Request::Replace { target, xml: needed(xml)? },
         "delete" | "delete-all" => {
-            // an XPath says it all
+            // An XPath identifies the elements by itself, so any XML input is ignored.
             let xml = xml.filter(|_| !matches!(target, Target::XPath(_)));
             match command {
                 "delete" => Request::Delete { target, xml },
@@ -192,7 +192,7 @@ fn change(options: &Options, request: &Request) -> Answer {
     }
 }
 
-/// The cluster checks who may change what; for a file nobody else does.
+/// Checks the ACLs for a change to a CIB file. A live cluster does this check itself.
 fn allowed(
     options: &Options,
     source: &mut CibSource,
@@ -222,7 +222,7 @@ fn not_connected(error: &SourceError) -> Answer {
     )
 }
 
-/// The words that the established tool has for an exit status; scripts look for them.
+/// Returns Pacemaker's error text for an exit status. Scripts match on these strings.
 fn call_failed(code: ExitCode) -> &'static str {
     match code {
         ExitCode::NoSuch => "No such device or address",
@@ -291,7 +291,7 @@ fn query(options: &Options) -> Answer {
     }
 }
 
-/// Prints the document with what a user may do where.
+/// Returns the CIB annotated with a user's access rights.
 fn show_access(options: &Options, document: &Element) -> Answer {
     let Some(style) = Style::read(options.value("show-access")) else {
         let value = options.value("show-access").unwrap_or_default();
@@ -316,7 +316,7 @@ fn show_access(options: &Options, document: &Element) -> Answer {
     }
 }
 
-/// For whom the command runs, where that is another one than its caller.
+/// Returns the user to act as, from `--user` or `CIB_user`.
 fn user(options: &Options) -> Option<String> {
     match options.value("user") {
         Some(user) => Some(user.to_owned()),
@@ -324,12 +324,13 @@ fn user(options: &Options) -> Option<String> {
     }
 }
 
-/// What `--user` or `CIB_user` may see; without either the cluster itself has decided.
+/// Returns the permissions of the user in `--user` or `CIB_user`. If neither is set, no
+/// restrictions are applied locally.
 fn permissions(options: &Options, document: &Element) -> Permissions {
     user(options).map_or(Permissions::All, |user| Permissions::of(document, &user, &groups(&user)))
 }
 
-/// Returns the names of the groups a user of this host is in.
+/// Returns the names of a local user's groups.
 fn groups(user: &str) -> Vec<String> {
     let Ok(Some(account)) = nix::unistd::User::from_name(user) else { return Vec::new() };
     let Ok(name) = std::ffi::CString::new(user) else { return Vec::new() };
@@ -346,12 +347,12 @@ fn no_such(why: &str) -> Answer {
     Answer::fail(ExitCode::NoSuch, format!("Call failed: {reason} ({why})"))
 }
 
-/// What is shown of what an XPath finds.
+/// The output format for XPath matches.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Shown {
     Elements,
     Paths,
-    /// Of those that have one.
+    /// The ids of the matching elements. Elements without an id are skipped.
     Ids,
 }
 

@@ -1,6 +1,7 @@
-//! `cibsecret`: parameters whose values are kept out of the document, in files of each node.
+//! `cibsecret`: stores resource parameter values in files on each node instead of in the CIB.
 //!
-//! The values travel from pcsd to pcsd, as the other files of the cluster do; a node that can't be reached is named.
+//! The values are distributed through pcsd, like other cluster files. Unreachable nodes are
+//! reported.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -30,10 +31,10 @@ const SPECS: [Spec; 4] = [
     ('V', "verbose", Takes::Nothing),
 ];
 
-/// How long a node may take to store a value.
+/// The timeout for a request to another node's pcsd.
 const LIMIT: Duration = Duration::from_secs(60);
 
-/// Runs the tool.
+/// Runs `cibsecret`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -82,7 +83,7 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     }
 }
 
-/// The document, and the resource in it.
+/// A resource's XML element and the CIB source from which it was read.
 struct Document {
     source: CibSource,
     element: Element,
@@ -104,7 +105,7 @@ impl Document {
         Ok(Self { source, element: element.ok_or_else(missing)? })
     }
 
-    /// Returns what stands in the document for a parameter.
+    /// Returns the value of a parameter in the CIB.
     fn value(&self, parameter: &str) -> Option<&str> {
         Some(self.pair(parameter)?.1.get("value").unwrap_or_default())
     }
@@ -148,12 +149,12 @@ impl Document {
     }
 }
 
-/// One command about one parameter.
+/// A command that operates on one resource parameter.
 struct Call<'a> {
     secrets: Secrets,
     resource: &'a str,
     parameter: &'a str,
-    /// None when it is left alone.
+    /// The resource in the CIB, or `None` with `--no-cib`.
     document: Option<Document>,
 }
 
@@ -162,7 +163,7 @@ impl Call<'_> {
         self.secrets.read(self.resource, self.parameter).map_err(|error| refused(&error))
     }
 
-    /// Keeps a value on all nodes; says which have not taken it.
+    /// Stores a secret on all nodes. Returns warnings about the nodes that failed.
     fn keep(&self, value: &str) -> Result<String, Answer> {
         let kept = self.secrets.write(self.resource, self.parameter, value);
         kept.map_err(|error| refused(&error))?;
@@ -170,7 +171,7 @@ impl Call<'_> {
         Ok(everywhere(Request::PutFile, &[(name, value.to_owned())]))
     }
 
-    /// Forgets a value on all nodes; says which have not.
+    /// Deletes a secret on all nodes. Returns warnings about the nodes that failed.
     fn forget(&self) -> Result<String, Answer> {
         let was = self.secrets.remove(self.resource, self.parameter);
         let _whether_it_was_here = was.map_err(|error| refused(&error))?;
@@ -179,7 +180,8 @@ impl Call<'_> {
     }
 
     fn set(&mut self, value: &str) -> Result<Answer, Answer> {
-        // the value first: what finds the mark must find the value
+        // Store the secret first, so that the placeholder in the CIB never refers to a missing
+        // value.
         let remark = self.keep(value)?;
         if let Some(document) = &mut self.document
             && document.value(self.parameter) != Some(MARK)
@@ -220,7 +222,7 @@ impl Call<'_> {
         if let Some(document) = &mut self.document {
             match document.value(self.parameter) {
                 Some(MARK) => document.set(self.parameter, &value)?,
-                // somebody has written another one meanwhile
+                // The parameter was changed or removed in the CIB in the meantime.
                 _ => self.is_secret_now()?,
             }
         }
@@ -229,7 +231,7 @@ impl Call<'_> {
     }
 
     fn delete(&mut self) -> Result<Answer, Answer> {
-        // the document first: what finds the mark must find the value
+        // Update the CIB first, so that the placeholder never refers to a missing value.
         if let Some(document) = &mut self.document {
             document.delete(self.parameter)?;
         }
@@ -241,7 +243,7 @@ impl Call<'_> {
         self.document.as_ref().map_or(Ok(()), |document| self.is_secret(document))
     }
 
-    /// Refuses a parameter whose value the document tells.
+    /// Returns an error unless the parameter's value in the CIB is the secret placeholder.
     fn is_secret(&self, document: &Document) -> Result<(), Answer> {
         let (resource, parameter) = (self.resource, self.parameter);
         match document.value(parameter) {
@@ -270,7 +272,7 @@ fn refused(error: &SecretError) -> Answer {
     fail(code, error)
 }
 
-/// Brings all values of this node to the others.
+/// Copies all local secrets to the other nodes.
 fn sync(secrets: &Secrets) -> Result<Answer, Answer> {
     let mut values = Vec::new();
     for (resource, parameter) in secrets.all() {
@@ -288,7 +290,8 @@ fn sync(secrets: &Secrets) -> Result<Answer, Answer> {
     Ok(Answer { err, code, ..Answer::default() })
 }
 
-/// Has the other nodes keep or forget values; says which could not be told.
+/// Sends a request to store or delete secrets to the other nodes. Returns warnings about the nodes
+/// that failed.
 fn everywhere(request: Request, values: &[(String, String)]) -> String {
     let (peers, mut missing) = match others() {
         Ok(found) => found,
@@ -331,7 +334,8 @@ fn everywhere(request: Request, values: &[(String, String)]) -> String {
     remark
 }
 
-/// Returns the other nodes of the cluster, and why some of them can't be asked; none where there is no cluster.
+/// Returns the nodes to contact, and an error message for each node that has no token. Both are
+/// empty if there is no `corosync.conf`.
 fn others() -> Result<(Vec<RemoteHost>, Vec<String>), String> {
     let path = hosts::paths().corosync_conf();
     let bytes = match std::fs::read(&path) {

@@ -1,4 +1,4 @@
-//! `corosync-cfgtool`: links of this node, and a corosync.conf read anew.
+//! `corosync-cfgtool`: shows the local node's links and reloads `corosync.conf`.
 
 use model::ExitCode;
 use model::group::GroupStatus;
@@ -28,7 +28,7 @@ const SPECS: [Spec; 12] = [
     ('r', "reset", Takes::Nothing),
 ];
 
-/// Runs the tool.
+/// Runs `corosync-cfgtool`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -51,7 +51,7 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
         Some("reload") => act("Reloading corosync.conf...\n", Kind::Reload(Reload { all: true })),
         Some("shutdown") => act("Shutting down corosync\n", Kind::Leave(Leave { all: false })),
         Some("reopen-logs") => {
-            // there is no file to open again: everything goes to the journal
+            // There is no log file to reopen, so only check that the daemon is running.
             group()?;
             Ok(Answer::text("Reopening logging files...\nDone\n"))
         }

@@ -1,4 +1,4 @@
-//! `corosync-cmapctl`: what corosync.conf says and who is here, as keys and values.
+//! `corosync-cmapctl`: shows the settings of `corosync.conf` and the membership as keys and values.
 
 use std::fmt::Write as _;
 
@@ -29,7 +29,7 @@ const SPECS: [Spec; 12] = [
     ('h', "help", Takes::Nothing),
 ];
 
-/// Runs the tool.
+/// Runs `corosync-cmapctl`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }

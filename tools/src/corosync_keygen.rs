@@ -1,4 +1,4 @@
-//! `corosync-keygen`: a new secret for the cluster's network.
+//! `corosync-keygen`: generates a key for the cluster's network traffic.
 
 use std::io::Read as _;
 use std::path::PathBuf;
@@ -21,13 +21,13 @@ const SPECS: [Spec; 5] = [
     ('h', "help", Takes::Nothing),
 ];
 
-/// Bytes of a key when nobody says otherwise.
+/// The default key length in bytes.
 const BYTES: usize = 256;
 
-/// Fewer or more bytes than these corosync does not take either.
+/// The key lengths that corosync accepts.
 const BYTES_ALLOWED: std::ops::RangeInclusive<usize> = 128..=4096;
 
-/// Runs the tool.
+/// Runs `corosync-keygen`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }

@@ -1,4 +1,4 @@
-//! `corosync-quorumtool`: votes, quorum and members.
+//! `corosync-quorumtool`: shows votes, quorum and members.
 
 use std::time::Duration;
 
@@ -32,13 +32,13 @@ const SPECS: [Spec; 14] = [
     ('V', "version", Takes::Nothing),
 ];
 
-/// How often `-m` looks whether something changed.
+/// The polling interval of `-m`.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// Not quorate; scripts know this status.
+/// The exit status without quorum. Scripts depend on its value.
 const INQUORATE: ExitCode = ExitCode::InvalidParam;
 
-/// Runs the tool.
+/// Runs `corosync-quorumtool`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -80,7 +80,7 @@ fn not_connected(error: LiveError) -> Answer {
     Answer::fail(ExitCode::Error, format!("Cannot initialize QUORUM service: {error}"))
 }
 
-/// Sets the votes expected, on all nodes until corosync.conf is read again.
+/// Sets the expected votes on all nodes until `corosync.conf` is reloaded.
 fn expect(votes: &str) -> Result<Answer, Answer> {
     let refuse = |why: String| Answer::fail(ExitCode::Error, format!("{TOOL}: {why}"));
     let number = votes.parse().ok().filter(|number| *number > 0);
@@ -144,7 +144,8 @@ fn show(options: &Options, group: &GroupStatus, order: Order) -> Answer {
     }
 }
 
-/// Shows the state now and whenever view or votes differ, until the daemon or the reader ends.
+/// Prints the status now and after each change of membership or votes, until the daemon exits or
+/// printing fails.
 #[allow(clippy::disallowed_methods, reason = "nothing else runs in this process")]
 fn monitor(live: &mut Live, options: &Options, order: Order) -> Result<Answer, Answer> {
     let mut before = None;

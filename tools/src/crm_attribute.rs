@@ -1,4 +1,5 @@
-//! `crm_attribute`: options of the cluster and attributes of nodes. Agents call it often.
+//! `crm_attribute`: queries and changes cluster options and node attributes. Resource agents call
+//! this tool often.
 
 use std::fmt::Write as _;
 
@@ -50,7 +51,7 @@ pub(super) const SPECS: [Spec; 26] = [
     (' ', "score", Takes::Nothing),
 ];
 
-/// Runs the tool.
+/// Runs `crm_attribute`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -59,12 +60,13 @@ fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
     Answer::fail(code, format!("{TOOL}: {text}"))
 }
 
-/// What an established tool says where there is no such attribute; scripts look for it.
+/// Returns Pacemaker's error for a missing attribute. Scripts match on its text.
 fn no_such() -> Answer {
     fail(ExitCode::NoSuch, "Error performing operation: No such device or address")
 }
 
-/// `--promotion` may be followed by its value in a word of its own, unlike other such options.
+/// Rewrites `--promotion VALUE` as `--promotion=VALUE`. Unlike other optional values, this one may
+/// be a separate argument.
 fn with_promotion(arguments: &[String]) -> Vec<String> {
     let mut words: Vec<String> = Vec::with_capacity(arguments.len());
     let mut rest = arguments.iter().peekable();
@@ -87,7 +89,7 @@ pub(super) fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     asked(&options, arguments, xml).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
 }
 
-/// What is to be done.
+/// The operation to perform on the attribute.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Command {
     Query,
@@ -103,7 +105,7 @@ fn verb(options: &Options) -> Command {
     }
 }
 
-/// The name of the attribute; that of a promotion score is made from its resource.
+/// Returns the attribute name. With `--promotion`, the name is derived from the resource id.
 fn name(options: &Options) -> Result<Option<String>, Answer> {
     if options.has("promotion") {
         let resource = match options.value("promotion") {
@@ -161,8 +163,8 @@ fn not_connected(error: &SourceError) -> Answer {
     fail(error.code(), format!("Could not connect to the CIB: {}", error.chain()))
 }
 
-/// Returns the name of the node that is meant: the one that is named, the one an agent works for,
-/// this one.
+/// Returns the target node: `--node`, or else the node of the calling resource agent, or else the
+/// local node.
 fn node_name(options: &Options, live: bool) -> Result<String, Answer> {
     let given = options.value("node");
     if let Some(node) = given.filter(|node| !matches!(*node, "" | "auto" | "localhost")) {
@@ -206,7 +208,8 @@ fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, A
     }
     let mut source = CibSource::open().map_err(|error| not_connected(&error))?;
     let document = match (&mut source, section) {
-        // agents set transient attributes during operations, and a slow disk must not make those time out
+        // Agents set transient attributes during operations, which must not time out because of a
+        // slow disk.
         (CibSource::Live(cluster), Section::Status) => cluster.query_at_once(),
         (source, _) => source.query(),
     };
@@ -246,7 +249,8 @@ fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, A
     }
 }
 
-/// What is said of a change; in XML, that it was made.
+/// Returns the output of a successful change: the given text, or an empty success result in XML
+/// mode.
 fn done(said: Answer, arguments: &[String], xml: bool) -> Answer {
     if xml { frame::xml(TOOL, arguments, Vec::new()) } else { said }
 }
@@ -268,7 +272,7 @@ fn pattern(
         .map_err(|error| fail(ExitCode::Usage, format!("`{text}` is not a valid pattern: {error}")))
 }
 
-/// A value as it is shown.
+/// An attribute in the output of a query.
 struct Shown {
     id: Option<String>,
     name: String,
@@ -307,7 +311,7 @@ fn show(
     }))
 }
 
-/// Shows what was found, or the value to take for what was not.
+/// Formats the attributes found, or the `--default` value if there are none.
 fn found_or_default(
     options: &Options,
     place: &Place,
@@ -342,7 +346,8 @@ fn query(
     found_or_default(options, place, values.collect(), arguments, xml)
 }
 
-/// The members themselves know what lives as long as a membership, private attributes too.
+/// Queries transient attributes from the node daemon, which also has the private ones that are not
+/// in the CIB.
 fn query_running(
     options: &Options,
     place: &Place,
@@ -417,7 +422,7 @@ fn refused(error: &SourceError, what: &str) -> Answer {
     fail(error.code(), format!("Error {what}: {}", error.chain()))
 }
 
-/// Lists attributes of which one must be named.
+/// Lists the attributes that match an ambiguous name.
 fn several(place: &Place, found: &[&Element]) -> Answer {
     let name = place.name.as_deref().unwrap_or_default();
     let mut text = format!("Multiple attributes match name={name}\n");
@@ -447,7 +452,7 @@ fn update(
     if place.pattern.is_some() && found.is_empty() {
         return Ok(Answer::default());
     }
-    // an option's section may have to be made first
+    // Other sections may not exist yet, so the change must target the whole CIB.
     let target = || match place.section.document_section() {
         section @ ("nodes" | "status") => Target::Section(section.to_owned()),
         _ => Target::Document,
@@ -481,7 +486,7 @@ fn update(
 fn delete(source: &mut CibSource, document: &Element, place: &Place) -> Result<Answer, Answer> {
     let found = place.find(document);
     if place.pattern.is_none() && found.len() > 1 {
-        // scripts know that this is no failure
+        // Pacemaker exits with success in this case, and scripts depend on that.
         return Ok(several(place, &found));
     }
     let set = place.set.iter().map(|id| format!(" set={id}")).collect::<String>();

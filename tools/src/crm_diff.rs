@@ -1,4 +1,4 @@
-//! `crm_diff`: what differs between two documents, and applying it.
+//! `crm_diff`: creates a patch from two XML documents, or applies a patch.
 
 use cib::{Element, Version, patch};
 use model::ExitCode;
@@ -23,7 +23,7 @@ const SPECS: [Spec; 12] = [
     ('u', "no-version", Takes::Nothing),
 ];
 
-/// Runs the tool.
+/// Runs `crm_diff`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).print()
 }
@@ -79,7 +79,8 @@ fn diff(options: &Options, old: &Element, new: &Element) -> Answer {
     Answer { out: patchset.to_xml(), code: Some(ExitCode::Error), ..Answer::default() }
 }
 
-/// A patch that fits any version must not set one.
+/// Returns `new` with the version attributes of `old`, so that the resulting patch does not change
+/// the version.
 fn with_version_of(old: &Element, new: &Element) -> Element {
     let mut new = new.clone();
     for key in Version::ATTRIBUTES {
@@ -93,7 +94,7 @@ fn with_version_of(old: &Element, new: &Element) -> Element {
     new
 }
 
-/// Applies a patch, whatever version of the configuration it was made for.
+/// Applies a patch, ignoring the CIB version for which it was made.
 fn apply(old: &Element, patchset: &Element) -> Answer {
     let mut changes = patchset.clone();
     changes.retain_children(|part| part.name() != "version");
@@ -168,7 +169,7 @@ mod tests {
         let said = say(&["-O", old, "-N", &new.replace("x=\"1\"", "x=\"5\" z=\"6\"")]);
         let names = said.out.matches("<change-attr").count();
         assert_eq!((names, said.code), (2, Some(ExitCode::Error)), "{}", said.out);
-        // and what it prints fits the old one
+        // The printed patch must apply to the original document.
         let said = say(&["-O", old, "-N", &new.replace("x=\"1\"", "x=\"5\""), "--cib"]);
         let patched = cib::patch::apply(&cib::parse(old).unwrap(), &cib::parse(&said.out).unwrap());
         assert!(patched.unwrap().to_xml().contains("<b id=\"1\" x=\"5\" y=\"2\"/>"));

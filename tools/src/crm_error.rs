@@ -1,4 +1,4 @@
-//! `crm_error`: what a number means.
+//! `crm_error`: prints the name and description of an error code.
 
 use std::fmt::Write as _;
 
@@ -23,10 +23,10 @@ const SPECS: [Spec; 9] = [
     (' ', "output-as", Takes::Value),
 ];
 
-/// Number, name and meaning.
+/// An error code with its name and description.
 type Row = (i32, &'static str, &'static str);
 
-/// What functions return today.
+/// Pacemaker's standard return codes (`pcmk_rc_*`).
 const RETURNS: [Row; 34] = [
     (-1033, "pcmk_rc_duplicate_id", "Two or more XML elements have the same ID"),
     (-1032, "pcmk_rc_unpack_error", "Unable to parse CIB XML"),
@@ -64,7 +64,7 @@ const RETURNS: [Row; 34] = [
     (0, "pcmk_rc_ok", "OK"),
 ];
 
-/// What functions returned of old, above the system's own numbers.
+/// Pacemaker's legacy return codes (`pcmk_err_*`), which are numbered above the `errno` values.
 const LEGACY: [Row; 17] = [
     (0, "pcmk_rc_ok", "OK"),
     (201, "pcmk_err_generic", "Error"),
@@ -85,12 +85,12 @@ const LEGACY: [Row; 17] = [
     (217, "pcmk_err_unknown_format", "Unknown output format"),
 ];
 
-/// Runs the tool.
+/// Runs `crm_error`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).print()
 }
 
-/// Which of the three kinds of numbers is meant.
+/// The kind of code to look up.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Legacy,
@@ -136,14 +136,14 @@ fn answer(arguments: &[String]) -> Answer {
     if xml { frame::xml("crm_error", arguments, parts) } else { Answer::text(out) }
 }
 
-/// Returns the system's text for an error, without the number.
+/// Returns the operating system's message for an error, without the `(os error N)` suffix.
 pub(crate) fn text_of(error: &std::io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or_default().to_owned()
 }
 
 fn system(number: i32) -> Option<(String, String)> {
-    // names that the established tool leaves out, or spells otherwise
+    // Pacemaker omits these `errno` values or names them differently.
     const UNLISTED: [i32; 12] = [48, 50, 55, 59, 68, 69, 73, 109, 118, 119, 130, 131];
     if UNLISTED.contains(&number) || number > 131 {
         return None;

@@ -1,4 +1,4 @@
-//! `crm_mon`: the state of the cluster, once or again and again, as text, XML or HTML.
+//! `crm_mon`: shows the cluster status once or continuously, as text, XML or HTML.
 
 use std::collections::BTreeSet;
 use std::io::{IsTerminal as _, Write as _};
@@ -79,7 +79,7 @@ const SPECS: [Spec; 45] = [
     (' ', "file", Takes::Value),
 ];
 
-/// Runs the tool.
+/// Runs `crm_mon`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     let options = match frame::options(TOOL, arguments, &SPECS, USAGE) {
         Ok(options) => options,
@@ -91,13 +91,13 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     }
 }
 
-/// How the state is written.
+/// The output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Form {
     Console,
     Text,
     Xml,
-    /// The XML of old, with another root.
+    /// The legacy XML format of `--as-xml`, with the root element `crm_mon`.
     OldXml,
     Html,
 }
@@ -125,7 +125,7 @@ fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
     Answer::fail(code, format!("{TOOL}: {text}"))
 }
 
-/// How often the state is shown again when nobody says otherwise.
+/// The default refresh interval.
 const USUAL_INTERVAL_MS: u64 = 5_000;
 
 fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, Answer> {
@@ -151,7 +151,7 @@ fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, Answer> {
     if options.has("simple-status") {
         return Ok(simple(options).print());
     }
-    // who looks once has no time to wait for events
+    // In one-shot mode, the program exits before any event could reach the external agent.
     if let Some(agent) = agent.filter(|_| !options.has("one-shot")) {
         if target.is_none() && !std::io::stdout().is_terminal() {
             agent.follow();
@@ -168,24 +168,23 @@ fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, Answer> {
     again_and_again(options, arguments, form, &wanted, target, Duration::from_millis(interval))
 }
 
-/// Returns the file that is written, if one is.
+/// Returns the output file, or `None` for stdout.
 fn target(options: &Options) -> Option<&Path> {
     let file = options.value("as-html").or(options.value("output-to"));
     file.filter(|file| *file != "-").map(Path::new)
 }
 
-/// Tells whether the state is shown once, not again and again.
+/// Returns `true` if the status is shown only once.
 fn is_once(options: &Options, form: Form) -> bool {
     let is_file = || options.has("xml-file") || matches!(CibSource::offline(), Ok(Some(_)));
     options.has("one-shot")
-        // a file does not change by itself
+        // A CIB file does not change by itself.
         || is_file()
         || matches!(form, Form::Xml | Form::OldXml | Form::Text)
         || (form == Form::Html && target(options).is_none())
 }
 
-/// Starts this program once more without a terminal, and leaves its number in the file that
-/// `--pid-file` names.
+/// Restarts this program in the background and writes its PID to `--pid-file`.
 fn into_background(options: &Options, arguments: &[String]) -> Result<ExitCode, Answer> {
     use std::os::unix::process::CommandExt as _;
     let without: Vec<String> = without_daemonize(arguments);
@@ -206,7 +205,7 @@ fn into_background(options: &Options, arguments: &[String]) -> Result<ExitCode, 
     Ok(ExitCode::Ok)
 }
 
-/// Takes `-d` out of the arguments, also out of a cluster of letters.
+/// Removes `--daemonize` and `-d` from the arguments, including from combined short options.
 fn without_daemonize(arguments: &[String]) -> Vec<String> {
     let mut kept = Vec::new();
     let mut value_next = false;
@@ -239,15 +238,15 @@ fn without_daemonize(arguments: &[String]) -> Vec<String> {
     kept
 }
 
-/// Replaces a file in one step, so that whoever reads it never sees half of it.
+/// Replaces a file atomically, so that readers never see partial contents.
 fn store(file: &Path, text: &str) -> Result<(), Answer> {
     replace(file, text.as_bytes()).map_err(|error| {
         fail(ExitCode::CantCreat, format!("`{}` can't be written: {error}", file.display()))
     })
 }
 
-/// Shows the state until the reader goes away; a cluster that ends is shown as such, and may come
-/// back.
+/// Shows the status repeatedly until the output is closed. If the cluster is unreachable, shows the
+/// error and keeps trying.
 #[allow(clippy::disallowed_methods, reason = "nothing else runs in this process")]
 fn again_and_again(
     options: &Options,
@@ -285,9 +284,9 @@ fn again_and_again(
     }
 }
 
-/// Reads the document and what the running cluster adds, its warnings apart.
+/// Reads the CIB and returns it with the cluster status and the live cluster's warnings.
 fn look(options: &Options, wanted: &Wanted) -> Result<(Element, Seen, Vec<String>), SourceError> {
-    // a saved document may be of an old schema
+    // A saved CIB may use an old schema.
     let current = |cib: Element| cib::upgrade::to_current(&cib).unwrap_or(cib);
     let saved = match options.value("xml-file") {
         Some(file) => Some(CibSource::File(file.into())),
@@ -300,7 +299,7 @@ fn look(options: &Options, wanted: &Wanted) -> Result<(Element, Seen, Vec<String
     }
     let mut live = Live::connect(TOOL)?;
     live.ask_ahead();
-    // an excerpt has all that is shown but operations
+    // The reduced CIB is enough unless the operation history is shown.
     let cib = match wanted.parts.contains(&Part::Operations) {
         true => live.query(None)?,
         false => live.state()?.document,
@@ -338,7 +337,8 @@ fn show(
             let lines: String = warnings.iter().map(|text| format!("  * {text}\n")).collect();
             Answer::text(match (lines.as_str(), is_once(options, form)) {
                 ("", _) => state,
-                // scripts know how the text begins; a screen may end too early for its end
+                // One-shot output has the warnings last, because scripts parse its beginning. A
+                // live screen has them first, because its end may be cut off.
                 (lines, true) => format!("{state}\nWarnings:\n{lines}"),
                 (lines, false) => format!("Warnings:\n{lines}\n{state}"),
             })
@@ -355,7 +355,7 @@ fn show(
     })
 }
 
-/// Returns what a name of `--resource` stands for: a tag means all that it names.
+/// Expands a `--resource` argument: a tag gives its members, and any other name gives itself.
 fn with_tag(cib: &Element, name: &str) -> Vec<String> {
     let tags = cib.at(&["configuration", "tags"]);
     let tag = tags.and_then(|tags| tags.children().find(|tag| tag.id() == Some(name)));
@@ -365,7 +365,7 @@ fn with_tag(cib: &Element, name: &str) -> Vec<String> {
     }
 }
 
-/// XML holds everything unless something is left out explicitly.
+/// Builds the XML output, which includes all sections that are not explicitly excluded.
 fn xml(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<Element> {
     let scope = Scope { active_only: false, ..wanted.scope() };
     let has = |parts: &[Part]| parts.iter().any(|part| wanted.parts.contains(part));
@@ -425,13 +425,13 @@ fn html_frame(options: &Options) -> monitor_html::Frame<'_> {
         title: options.value("html-title"),
         stylesheet: options.value("html-stylesheet"),
         header: options.has("html-cgi") || options.has("web-cgi"),
-        // a page that is written once does not change by itself
+        // A page that is written only once needs no automatic refresh.
         refresh: (!is_once(options, Form::Html))
             .then(|| interval.unwrap_or(USUAL_INTERVAL_MS).div_ceil(1000)),
     }
 }
 
-/// One line for monitoring systems.
+/// Returns the one-line status for monitoring systems.
 fn simple(options: &Options) -> Answer {
     let (_, seen, _) = match look(options, &Wanted::default()) {
         Ok(looked) => looked,
@@ -514,14 +514,14 @@ fn usual(form: Form) -> BTreeSet<Part> {
     BTreeSet::from(USUAL)
 }
 
-/// Words of `--include` and `--exclude`.
+/// The section names that `--include` and `--exclude` accept.
 const PARTS: &str = "all, attributes, bans[:PREFIX], counts, dc, default, failcounts, failures, \
                      fencing, fencing-failed, fencing-pending, fencing-succeeded, maint-mode, \
                      nodes, none, operations, options, resources, stack, summary, tickets, times";
 
 fn parts_of(word: &str, form: Form) -> Option<Vec<Part>> {
     Some(match word {
-        // options are said only where they are asked for by name
+        // The `options` section is shown only if it is requested by name.
         "all" => ALL.into_iter().filter(|part| *part != Part::Options).collect(),
         "none" => Vec::new(),
         "default" => usual(form).into_iter().collect(),
@@ -564,7 +564,8 @@ fn wanted(options: &Options) -> Result<Wanted, Answer> {
                         })?
                     };
                     match (option, word) {
-                        // none included is all excluded, and the other way round
+                        // Including `none` excludes everything, and excluding `none` includes
+                        // everything.
                         ("include", "none") => parts.clear(),
                         ("exclude", "none") => parts = BTreeSet::from(ALL),
                         ("exclude", "all") => parts.clear(),
@@ -701,7 +702,7 @@ mod tests {
             "Negative Location Constraints:\n  * cli-ban-G-on-ser3\tprevents G from running on \
              ser3\n"
         );
-        // one with a lifetime has a rule for the node
+        // A ban with a lifetime names its node in a rule.
         let mut limited = document();
         let rule = cib::parse(
             "<rsc_location id=\"cli-ban-A-on-ser2\" rsc=\"A\" role=\"Started\">\

@@ -1,4 +1,5 @@
-//! `crm_node`: who this node is and who is with it. Agents call it often.
+//! `crm_node`: shows the local node's identity and the cluster membership. Resource agents call
+//! this tool often.
 
 use std::fmt::Write as _;
 
@@ -36,7 +37,7 @@ const SPECS: [Spec; 15] = [
 const COMMANDS: [&str; 7] =
     ["cluster-id", "list", "name", "partition", "quorum", "name-for-id", "remove"];
 
-/// Runs the tool.
+/// Runs `crm_node`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -52,7 +53,7 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     };
     let xml = frame::wants_xml(&options)?;
     let said = match command {
-        // an agent is told by its executor which node it works for
+        // The executor passes the node name to resource agents, so no connection is needed.
         "name" => match std::env::var("OCF_RESKEY_CRM_meta_on_node") {
             Ok(name) if !name.is_empty() && !xml => Ok(Answer::text(format!("{name}\n"))),
             _ => info().and_then(|info| describe(command, "", &info, xml.then_some(arguments))),
@@ -75,7 +76,8 @@ fn not_connected(error: LiveError) -> Answer {
     Answer::fail(error.code(), format!("error: Could not connect to controller: {error}"))
 }
 
-/// Answers a question about the nodes; in XML where there are arguments to repeat in it.
+/// Formats the result of a node query. If `xml` is `Some`, the output is XML and echoes those
+/// arguments.
 fn describe(
     command: &str,
     id: &str,
@@ -109,7 +111,7 @@ fn no_node(id: &str) -> Answer {
     )
 }
 
-/// Answers in the elements that Pacemaker's schema of this tool has.
+/// Returns the result of a node query as XML in Pacemaker's `crm_node` schema.
 fn element(command: &str, id: &str, info: &LiveInfo) -> Result<Element, Answer> {
     let one = |id: u32, name: &str| {
         Element::new("node-info").with("nodeid", id.to_string()).with("uname", name)
@@ -147,8 +149,8 @@ fn list(nodes: &[LiveNode]) -> String {
     })
 }
 
-/// Takes what is left of a node out of the document; one that is still in corosync.conf, or here,
-/// would only come back.
+/// Removes a node's remaining entries from the CIB. Rejects a node that is active or still in
+/// `corosync.conf`, because it would reappear.
 fn remove(options: &Options) -> Result<Answer, Answer> {
     let name = options.value("remove").unwrap_or_default();
     if !options.has("force") {

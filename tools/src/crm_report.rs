@@ -1,4 +1,4 @@
-//! `crm_report`: the report of `pcs cluster report`, asked for in the established words.
+//! `crm_report`: runs `pcs cluster report` with the command line of Pacemaker's tool.
 
 use std::path::{Path, PathBuf};
 
@@ -23,14 +23,15 @@ const SPECS: [Spec; 23] = [
     ('d', "as-directory", Takes::Nothing),
     (' ', "dest", Takes::Value),
     (' ', "sos-mode", Takes::Nothing),
-    // how other nodes are reached is pcsd's affair, and which there are is in corosync.conf
+    // These options are ignored, because the nodes come from `corosync.conf` and are reached
+    // through pcsd.
     ('n', "nodes", Takes::Value),
     ('u', "user", Takes::Value),
     ('e', "rsh", Takes::Value),
     ('D', "max-depth", Takes::Value),
     ('c', "cluster", Takes::Value),
     ('C', "corosync", Takes::Nothing),
-    // what can't be chosen
+    // These options are unsupported, except for `--help-all`.
     ('p', "mask", Takes::Value),
     ('l', "logfile", Takes::Value),
     ('L', "analyse", Takes::Value),
@@ -40,7 +41,7 @@ const SPECS: [Spec; 23] = [
     ('?', "help-all", Takes::Nothing),
 ];
 
-/// What the report has no choice about, and what to do instead.
+/// The unsupported options, each with its error message.
 const FIXED: [(&str, &str); 6] = [
     ("mask", "secrets are masked in the report, other values can't be named"),
     ("logfile", "the report has the cluster's own logs; add other files to it afterwards"),
@@ -50,7 +51,7 @@ const FIXED: [(&str, &str); 6] = [
     ("cts-log", "there is no such test suite here"),
 ];
 
-/// Runs the tool.
+/// Runs `crm_report`. `pcs` is the function that executes a pcs command line.
 pub fn run(arguments: &[String], pcs: fn(&[String]) -> i32) -> ExitCode {
     match report(arguments, pcs) {
         Ok(code) => code,
@@ -104,7 +105,8 @@ fn report(arguments: &[String], pcs: fn(&[String]) -> i32) -> Result<ExitCode, A
     Ok(ExitCode::Ok)
 }
 
-/// Returns where the report goes: what `--dest` or the word says, without the end of an archive's name.
+/// Returns the report's path from `--dest` or the positional argument, without the `.tar.bz2`
+/// suffix.
 fn destination(options: &Options, usual: &str) -> Result<PathBuf, Answer> {
     let words: Vec<&str> =
         options.value("dest").into_iter().chain(options.words.iter().map(String::as_str)).collect();
@@ -123,26 +125,27 @@ fn archive_of(destination: &Path) -> PathBuf {
     name.into()
 }
 
-/// Gives a time of day the date of today. `pcs cluster report` reads all other forms.
+/// Prefixes a bare time of day with today's date. `pcs cluster report` parses all other formats
+/// itself.
 fn time(text: &str, today: &str) -> String {
     let text = text.trim();
     let is_time_of_day = text.split_once(':').is_some_and(|(hour, _)| hour.parse::<u8>().is_ok());
     if is_time_of_day { format!("{today} {text}") } else { text.to_owned() }
 }
 
-/// Makes a directory of an archive.
+/// Extracts an archive into `directory` and deletes the archive.
 fn spread(archive: &Path, directory: &Path) -> Result<(), Answer> {
     let failed = |path: &Path, error: std::io::Error| {
         fail(ExitCode::CantCreat, format!("`{}` can't be written: {error}", path.display()))
     };
     let packed = std::fs::read(archive).map_err(|error| failed(archive, error))?;
     let files = tarball::unpack(&packed).map_err(|error| failed(archive, error))?;
-    // as little for others as the archive
+    // Keep the directory as private as the archive.
     use std::os::unix::fs::DirBuilderExt as _;
     let made = std::fs::DirBuilder::new().recursive(true).mode(0o700).create(directory);
     made.map_err(|error| failed(directory, error))?;
     for (name, content) in files {
-        // what a node calls its files stays below the directory
+        // File names come from other nodes and must not escape the directory.
         let safe = Path::new(&name)
             .components()
             .all(|part| matches!(part, std::path::Component::Normal(_)));

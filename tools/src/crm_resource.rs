@@ -1,5 +1,5 @@
-//! `crm_resource`: resources asked after and acted on, one by one. What each command does is in
-//! the files beside this one.
+//! `crm_resource`: queries and manages individual resources. The `resource_*` modules implement the
+//! commands.
 
 use model::ExitCode;
 use pcs::metadata::OptionClass;
@@ -131,7 +131,7 @@ const COMMANDS: [&str; 39] = [
     "force-check",
 ];
 
-/// Runs the tool.
+/// Runs `crm_resource`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -213,7 +213,7 @@ fn list_options(call: &Call) -> Result<Said, Answer> {
     })
 }
 
-/// Waits until the cluster has nothing to do; of a file that is always so.
+/// Waits until the cluster is idle. Returns immediately for a CIB file.
 fn wait(call: &mut Call) -> Result<Said, Answer> {
     let patience = call.patience()?.unwrap_or(admin::DEFAULT_WAIT_TIMEOUT);
     if !call.is_live()? {

@@ -1,4 +1,4 @@
-//! `crm_rule`: whether a rule is in effect, before or after its time.
+//! `crm_rule`: checks whether a rule is in effect, not yet in effect or expired.
 
 use std::fmt::Write as _;
 
@@ -30,7 +30,7 @@ const SPECS: [Spec; 9] = [
     ('r', "rule", Takes::Value),
 ];
 
-/// Runs the tool.
+/// Runs `crm_rule`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -66,7 +66,7 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
             Err((code, _)) => *code,
         };
         let _infallible = match &checked {
-            // what the calendar decides comes again and has no end
+            // A `date_spec` rule recurs, so it is not described as "still in effect".
             Ok(Effect::Within) if asks_calendar(&document, id) => {
                 writeln!(said.out, "Rule {id} satisfies conditions")
             }
@@ -78,7 +78,7 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
         elements.push(
             Element::new("rule-check").with("rule-id", id).with("rc", code.code().to_string()),
         );
-        // of several rules the last one counts
+        // With several rules, the last one determines the exit status.
         said.code = Some(code);
     }
     Ok(if xml { frame::with_status(TOOL, arguments, elements, said) } else { said })
@@ -101,7 +101,7 @@ fn document(options: &Options) -> Result<Element, Answer> {
     }
 }
 
-/// Returns the exit status and the words for where a moment lies to a rule.
+/// Returns the exit status and the message for a rule's state.
 fn told(effect: Effect) -> (ExitCode, &'static str) {
     match effect {
         Effect::Before => (ExitCode::NotYetInEffect, "has not yet taken effect"),

@@ -1,4 +1,4 @@
-//! `crm_shadow`: copies of the configuration to try things on.
+//! `crm_shadow`: manages shadow copies of the CIB, for testing changes offline.
 
 use std::path::Path;
 use std::process::Command;
@@ -49,7 +49,7 @@ const COMMANDS: [&str; 11] = [
     "switch",
 ];
 
-/// Runs the tool.
+/// Runs `crm_shadow`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).print()
 }
@@ -94,7 +94,7 @@ fn active() -> Result<String, Answer> {
         .ok_or_else(|| Answer::fail(ExitCode::NoSuch, "No active shadow configuration defined"))
 }
 
-/// A name becomes part of a file's name, and must not lead out of the directory.
+/// Validates a shadow name. The name becomes part of a file name, so it must not contain `/`.
 fn checked(name: &str) -> Result<&str, Answer> {
     if name.is_empty() || name.contains('/') {
         return Err(Answer::fail(
@@ -107,7 +107,7 @@ fn checked(name: &str) -> Result<&str, Answer> {
     Ok(name)
 }
 
-/// The configuration that the shadow copies shadow: a file's or the cluster's.
+/// Opens the CIB from which shadow copies are made: `CIB_file`, or else the live cluster.
 fn real() -> Result<CibSource, Answer> {
     match std::env::var_os("CIB_file").filter(|file| !file.is_empty()) {
         Some(file) => Ok(CibSource::File(file.into())),
@@ -158,7 +158,7 @@ fn edit_in_editor(path: &Path) -> Done {
             "No value for EDITOR defined; set it to the name of your editor",
         ));
     };
-    // an editor may come with options of its own (`emacs -nw`)
+    // The editor command may include options, as in `emacs -nw`.
     let mut words = editor.split_whitespace();
     let program = words.next().unwrap_or_default();
     match Command::new(program).args(words).arg(path).status() {
@@ -170,13 +170,13 @@ fn edit_in_editor(path: &Path) -> Done {
     }
 }
 
-/// Makes, resets or finds the copy; returns what to say about it.
+/// Creates, resets or selects a shadow copy, and returns the message to print.
 fn begin(command: &'static str, options: &Options) -> Result<String, Answer> {
     let name = checked(options.value(command).unwrap_or_default())?;
     let path = cib_source::shadow_path(name);
     let store = |document: &cib::Element| {
         if let Some(directory) = path.parent() {
-            // what goes wrong here shows when the file is written
+            // A failure here is reported when the file is written.
             let _made_or_there = std::fs::create_dir_all(directory);
         }
         cib_source::write(&path, document)
@@ -214,7 +214,7 @@ fn begin(command: &'static str, options: &Options) -> Result<String, Answer> {
     Ok(said)
 }
 
-/// Tells how to use the copy, or starts a shell that does.
+/// Starts a shell that uses the shadow copy, or prints instructions with `--batch`.
 fn enter(options: &Options, command: &'static str, said: String) -> Done {
     let name = options.value(command).unwrap_or_default();
     let mut out = said + "Setting up shadow instance\n";
@@ -255,7 +255,7 @@ fn forced(options: &Options) -> Result<(), Answer> {
     ))
 }
 
-/// Reminds of the variable that still names a copy that is done with.
+/// Returns a reminder to unset `CIB_shadow` if it still names this shadow copy.
 fn farewell(name: &str) -> Answer {
     if std::env::var("CIB_shadow").is_ok_and(|active| active == name) {
         Answer::text(

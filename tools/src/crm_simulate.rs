@@ -1,4 +1,4 @@
-//! `crm_simulate`: what the cluster would do, and what would come of it.
+//! `crm_simulate`: shows the actions that the cluster would take and the resulting status.
 
 use std::mem::ManuallyDrop;
 use std::path::Path;
@@ -102,7 +102,7 @@ In place of a FILE to store something in, `-` means standard output.
 OPSPEC is RESOURCE_TASK_INTERVALMS@NODE=RC, like web_monitor_10000@node1=7
 ";
 
-/// Runs the tool.
+/// Runs `crm_simulate`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     let options = match Options::parse(arguments, &SPECS) {
         Ok(options) => options,
@@ -122,10 +122,10 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     }
 }
 
-/// How to exit, and what to say.
+/// An exit status and an error message.
 pub(crate) type Failure = (ExitCode, String);
 
-/// Reads the document that is meant: a file or standard input, else what other tools work on.
+/// Reads the input CIB from a file or stdin, or else from the default CIB source.
 fn input(options: &Options) -> Result<Element, Failure> {
     let live = is_live(options);
     let read = if live { None } else { xml_input(options) };
@@ -139,7 +139,8 @@ fn input(options: &Options) -> Result<Element, Failure> {
     usable(document, options.value("xml-file").unwrap_or("the input"))
 }
 
-/// Brings what was read to the current schema; `from` is where it was read.
+/// Checks that `document` is a CIB and upgrades it to the current schema. `from` names the source
+/// in error messages.
 pub(crate) fn usable(document: Element, from: &str) -> Result<Element, Failure> {
     if document.name() != "cib" {
         let text = format!("{from} is not a CIB: it holds <{}>, not <cib>", document.name());
@@ -154,7 +155,7 @@ pub(crate) fn usable(document: Element, from: &str) -> Result<Element, Failure> 
     Ok(document)
 }
 
-/// How the answer is told.
+/// The output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Format {
     Text,
@@ -176,16 +177,16 @@ impl Format {
     }
 }
 
-/// Tells whether the cluster's own document is asked for, rather than one from a file.
+/// Returns `true` if the input is the default CIB source rather than `--xml-file` or `--xml-pipe`.
 fn is_live(options: &Options) -> bool {
     let source = options.last_of(&["xml-file", "xml-pipe", "live-check"]);
     matches!(source, None | Some("live-check"))
 }
 
-/// The options that name a file to store something in.
+/// The options that name an output file.
 const STORED: [&str; 4] = ["save-input", "save-output", "save-graph", "save-dotfile"];
 
-/// The moment that is taken for now where a document has none of its own, and how to plan.
+/// Returns the current or `--set-datetime` time, and the scheduler options from the command line.
 fn scheduler(options: &Options) -> Result<(WallTime, pengine::Options), Failure> {
     let here = clock::here();
     let given = match options.value("set-datetime") {
@@ -213,7 +214,8 @@ fn scheduler(options: &Options) -> Result<(WallTime, pengine::Options), Failure>
     Ok((now, scheduler))
 }
 
-/// The same for a document, whose date is told as it was on the clock here.
+/// Adds the local UTC offset at the CIB's `execution-date` to the scheduler options, unless they
+/// already have an offset.
 pub(crate) fn local(scheduler: pengine::Options, document: &Element) -> pengine::Options {
     let its_own = || execution_date(document).and_then(clock::offset_at);
     pengine::Options { now_offset: scheduler.now_offset.or_else(its_own), ..scheduler }
@@ -238,7 +240,8 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
         said.parts.push(simulate_profile::xml(&timings));
         return finish(said, Answer::default(), "", options, arguments);
     }
-    // the process ends when all is said: taking a large document apart takes as long as a plan
+    // Skip the destructor: the process exits soon, and freeing a large CIB takes as long as
+    // scheduling.
     let mut document = ManuallyDrop::new(input(options)?);
     let simulate =
         ["simulate", "in-place", "op-fail"].iter().any(|operation| options.has(operation));
@@ -333,7 +336,7 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
     if let Some(tree) = plan.graph.take() {
         let graph = TransitionGraph::from_xml(&tree)
             .map_err(|error| (ExitCode::Software, error.to_string()))?;
-        // the results reuse its memory
+        // Free the tree now, so that the simulation results can reuse its memory.
         drop(tree);
         let failures = specs(options, "op-fail")?;
         let known = simulation::known(&pengine::status::read(&document, now, &scheduler));
@@ -351,7 +354,8 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
                 out.push_str(&format!("{}\n", step.text()));
             }
             let mut revised = pengine::status::read(&document, now, &scheduler);
-            // what was under way before is not what comes of it
+            // Operations that were pending before the simulation do not belong in the revised
+            // status.
             revised.resources.iter_mut().for_each(pengine::status::ResourceStatus::forget_pending);
             out.push_str(&effective_date(&document, &scheduler, options));
             out.push_str("\nRevised Cluster Status:\n");
@@ -368,7 +372,7 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
     finish(said, Answer { err, code, ..Answer::default() }, &warnings, options, arguments)
 }
 
-/// The listings of scores and capacities that were asked for, in the order they came up.
+/// Merges the score and utilization lines in the order in which the scheduler produced them.
 fn listing<Graph>(plan: &pengine::Plan<Graph>) -> Vec<&str> {
     let mut lines = Vec::new();
     let mut capacities = plan.utilization.iter().peekable();
@@ -381,8 +385,8 @@ fn listing<Graph>(plan: &pengine::Plan<Graph>) -> Vec<&str> {
     lines
 }
 
-/// Plans, and stores the graph where that is asked for; it is there as a tree only if it is to be
-/// carried out.
+/// Runs the scheduler and saves the graph if requested. The result contains the graph only if
+/// `simulate` is `true`.
 fn plan(
     document: &Element,
     now: WallTime,
@@ -406,13 +410,13 @@ fn plan(
         .try_map(|written| written.map(|_file| None).map_err(|error| not_written(path, &error)))
 }
 
-/// When a saved input was made, in seconds since the epoch.
+/// Returns the `execution-date` of a saved scheduler input, in seconds since the epoch.
 fn execution_date(document: &Element) -> Option<i64> {
     document.get("execution-date").and_then(|text| text.parse().ok())
 }
 
-/// Says what moment is taken for now: the one asked for, or the document's own, as saved inputs
-/// have one.
+/// Returns the line that reports the effective time, from `--set-datetime` or the CIB's
+/// `execution-date`. It is empty if neither is set.
 fn effective_date(document: &Element, scheduler: &pengine::Options, options: &Options) -> String {
     if let Some(given) = options.value("set-datetime") {
         return format!("Setting effective cluster time: {given}\n");
@@ -424,7 +428,7 @@ fn effective_date(document: &Element, scheduler: &pengine::Options, options: &Op
     })
 }
 
-/// Attributes and failures, where they were asked for.
+/// Formats the node attributes and fail counts, if requested.
 fn details(document: &Element, status: &pengine::status::Status, options: &Options) -> String {
     let (attributes, failures) = (options.has("show-attrs"), options.has("show-failcounts"));
     let mut out = String::new();
@@ -437,13 +441,13 @@ fn details(document: &Element, status: &pengine::status::Status, options: &Optio
     out
 }
 
-/// What is told, in both forms.
+/// The accumulated output, as text and as XML.
 #[derive(Debug)]
 struct Said {
     format: Format,
     text: String,
     parts: Vec<Element>,
-    /// What is stored in no file but comes after the text.
+    /// The contents saved to `-`, which are printed after the text.
     stored: String,
 }
 
@@ -452,7 +456,7 @@ impl Said {
         Self { format, text: String::new(), parts: Vec::new(), stored: String::new() }
     }
 
-    /// Stores something where an option says.
+    /// Writes `text` to the file `path`, or appends it to the output if `path` is `-`.
     fn store(&mut self, path: &str, text: &str) -> Result<(), Failure> {
         if path != "-" {
             return store(path, text);
@@ -464,7 +468,7 @@ impl Said {
         Ok(())
     }
 
-    /// Adds the state of the cluster to what is told as XML.
+    /// Adds the cluster status to the XML output.
     fn status(
         &mut self,
         name: &str,

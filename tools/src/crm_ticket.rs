@@ -1,4 +1,4 @@
-//! `crm_ticket`: tickets of a site that takes turns with others.
+//! `crm_ticket`: queries and changes the tickets of a multi-site cluster.
 
 use std::fmt::Write as _;
 
@@ -61,7 +61,7 @@ const COMMANDS: [&str; 13] = [
     "cleanup",
 ];
 
-/// Runs the tool.
+/// Runs `crm_ticket`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -121,7 +121,7 @@ fn holds(state: &Element, key: &str) -> bool {
     state.get(key).is_some_and(pcs::options::is_true)
 }
 
-/// Returns an attribute as people read it.
+/// Formats a ticket attribute's value, showing `last-granted` as a date.
 fn readable(key: &str, value: &str) -> String {
     match value.parse() {
         Ok(seconds) if key == "last-granted" => format!("'{}'", summary_text::time(seconds)),
@@ -210,7 +210,8 @@ fn get(options: &Options, document: &Element) -> Result<Answer, Answer> {
     }
 }
 
-/// Nobody but an operator can know whether another site holds the ticket.
+/// Returns the warning for a grant without `--force`. Only an operator can know whether another
+/// site holds the ticket.
 fn grant_warning(id: &str) -> String {
     format!(
         "This command cannot help you verify whether '{id}' has been already granted \

@@ -1,4 +1,4 @@
-//! `crm_verify`: whether a configuration is valid and makes sense.
+//! `crm_verify`: checks a CIB for syntax errors and common configuration mistakes.
 
 use std::borrow::Cow;
 
@@ -27,7 +27,7 @@ const SPECS: [Spec; 12] = [
     ('S', "save-xml", Takes::Value),
 ];
 
-/// Runs the tool.
+/// Runs `crm_verify`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     let options = match Options::parse(arguments, &SPECS) {
         Ok(options) => options,
@@ -45,7 +45,7 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     .print()
 }
 
-/// Puts the result into the frame that Pacemaker's tools give their XML output.
+/// Wraps the result in Pacemaker's `pacemaker-result` XML element.
 fn as_xml(answer: Answer, arguments: &[String]) -> Answer {
     let code = answer.code.unwrap_or(ExitCode::Ok);
     let mut status =
@@ -78,7 +78,8 @@ fn answer(options: &Options) -> Answer {
     } else {
         match xml_input(options) {
             Some(read) => read.map_err(|why| {
-                // what is no XML is no valid configuration; what can't be read may be one
+                // Malformed XML is an invalid configuration, but an unreadable file may still be
+                // valid.
                 let code = match why {
                     InputError::Malformed { .. } => ExitCode::Config,
                     InputError::Unreadable { .. } => ExitCode::Error,
@@ -112,7 +113,7 @@ fn verify(options: &Options, document: &Element) -> Answer {
         );
     }
     let from = options.value("xml-file").map(|file| format!("{file}: ")).unwrap_or_default();
-    // an old configuration means what the cluster makes of it
+    // Check an old configuration in its upgraded form, as the cluster would interpret it.
     let current = upgrade::to_third_generation(document).unwrap_or(Cow::Borrowed(document));
     let (usable, mut answer) = judge(document, &current, &from);
     if usable && options.has("verbose") {
@@ -132,7 +133,8 @@ fn verify(options: &Options, document: &Element) -> Answer {
     answer
 }
 
-/// Tells whether a configuration can be used at all, and what is to be said about it.
+/// Validates a configuration. Returns `true` if it is usable, together with the messages and exit
+/// status.
 fn judge(document: &Element, current: &Element, from: &str) -> (bool, Answer) {
     let mut findings = validate::check(document);
     if findings.iter().all(|finding| finding.level == Level::Warning) {
@@ -151,7 +153,7 @@ fn judge(document: &Element, current: &Element, from: &str) -> (bool, Answer) {
         answer.code = Some(ExitCode::Config);
         return (false, answer);
     }
-    // a configuration alone, as crmsh hands it over, says nothing of nodes
+    // Without a status section, as in input from crmsh, the node states are unknown.
     let lost = if document.child("status").is_some() { unclean_nodes(current) } else { Vec::new() };
     if !lost.is_empty() {
         for node in lost {
@@ -166,7 +168,7 @@ fn judge(document: &Element, current: &Element, from: &str) -> (bool, Answer) {
     (true, answer)
 }
 
-/// Names what failed too often on a node to run there again.
+/// Returns a warning for each resource that has reached its migration threshold on a node.
 fn exhausted(document: &Element) -> String {
     let counts = facts::seen(document).status.fail_counts.into_iter();
     let mut lines = String::new();
@@ -180,7 +182,7 @@ fn exhausted(document: &Element) -> String {
     lines
 }
 
-/// Returns the nodes that a document leaves in doubt.
+/// Returns the names of the unclean nodes.
 fn unclean_nodes(document: &Element) -> Vec<String> {
     let seen = facts::seen(document);
     let unclean = seen.status.nodes.into_iter().filter(|node| node.unclean);
@@ -255,7 +257,7 @@ mod tests {
         assert_eq!((said.err.as_str(), said.code), ("", None));
     }
 
-    /// As it lies on a node's disk, and as crmsh hands it over.
+    /// A CIB on a node's disk, or one from crmsh, has no status section.
     #[test]
     fn a_configuration_needs_no_status() {
         let text = "<cib validate-with=\"pacemaker-3.9\" epoch=\"1\" num_updates=\"0\" admin_epoch=\"0\"><configuration>\
@@ -276,7 +278,7 @@ mod tests {
         assert!(say(&running).err.contains("node `n1` is unclean"));
     }
 
-    /// What old names say counts before the configuration is upgraded.
+    /// Legacy option names must take effect even though the configuration has not been upgraded.
     #[test]
     fn an_old_configuration_is_judged_by_what_it_means() {
         let said = say(

@@ -1,4 +1,4 @@
-//! `crmadmin`: who decides, what it is doing, which nodes there are.
+//! `crmadmin`: shows the DC, the controller's state and the list of nodes.
 
 use std::time::Duration;
 
@@ -33,7 +33,7 @@ const SPECS: [Spec; 14] = [
     ('H', "health", Takes::Nothing),
 ];
 
-/// Runs the tool.
+/// Runs `crmadmin`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -66,7 +66,7 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     Ok(if xml { frame::xml(TOOL, arguments, said.xml) } else { Answer::text(said.text) })
 }
 
-/// An answer in both forms.
+/// A command's output, as text and as XML.
 struct Said {
     text: String,
     xml: Vec<Element>,
@@ -111,13 +111,14 @@ fn daemon(options: &Options, info: &LiveInfo) -> Said {
     Said { text, xml: vec![xml] }
 }
 
-/// The states of a controller, as established tools name them: those that scripts wait for.
+/// Returns the Pacemaker name of a controller's state. Only the states that scripts wait for are
+/// distinguished.
 fn state(live: &mut Live, info: &LiveInfo, node: &str) -> Result<&'static str, Answer> {
     let Some(dc) = &info.dc else { return Ok("S_ELECTION") };
     if dc != node {
         return Ok("S_NOT_DC");
     }
-    // only the one who decides knows whether something is being done
+    // Only the DC knows whether a transition is in progress.
     let idle = live.wait_idle(Duration::from_millis(1)).map_err(not_connected)?;
     Ok(if idle { "S_IDLE" } else { "S_TRANSITION_ENGINE" })
 }

@@ -1,5 +1,8 @@
-//! `pacemaker-based`, `pacemaker-controld`, `pacemaker-fenced` and `pacemaker-schedulerd`: other command lines ask
-//! these daemons which options there are. What the daemons do is done by `systole node`.
+//! Stand-ins for `pacemaker-based`, `pacemaker-controld`, `pacemaker-fenced` and
+//! `pacemaker-schedulerd`.
+//!
+//! Other tools run these programs to get option metadata. `systole node` does the daemons' actual
+//! work.
 
 use model::ExitCode;
 use pcs::metadata::{OptionClass, Parameter};
@@ -7,7 +10,7 @@ use pcs::metadata::{OptionClass, Parameter};
 use super::answer::{Answer, VERSION, VERSION_NUMBER};
 use super::list_options::{self, Title};
 
-/// A daemon of Pacemaker, as far as it is asked for options.
+/// A Pacemaker daemon and the options that its metadata lists.
 struct Daemon {
     title: Title,
     class: OptionClass,
@@ -112,7 +115,7 @@ fn answer(daemon: &Daemon, arguments: &[String]) -> Answer {
     }
 }
 
-/// Those who ask the daemons know the types that agents use.
+/// Maps an option's type to an OCF agent type, because clients of this metadata accept only those.
 fn in_old_words(mut option: Parameter) -> Parameter {
     let kind = match option.kind.as_str() {
         "duration" | "timeout" => "time",
@@ -139,7 +142,7 @@ mod tests {
             let parameter = format!("<parameter name=\"{}\"", option.name);
             assert_eq!(told.matches(&parameter).count(), 1, "{}", option.name);
         }
-        // pcs checks it against the grammar of agents
+        // The Python pcs validates this metadata against the OCF agent schema.
         for unknown in ["type=\"duration\"", "advanced=", "generated="] {
             assert!(!told.contains(unknown), "{unknown}");
         }

@@ -1,5 +1,7 @@
-//! `systole events`: what happens in this cluster, as it happens. A terminal gets sentences, beginning
-//! with the last events before now; a pipe gets a JSON object for each new event.
+//! `systole events`: follows cluster events live.
+//!
+//! On a terminal it prints text, starting with the most recent events. In a pipe it prints one JSON
+//! object per new event.
 
 use std::io::{IsTerminal as _, Write as _};
 
@@ -19,16 +21,16 @@ pub struct Options {
     text: bool,
 }
 
-/// So many events of the past come first.
+/// The number of past events printed at startup.
 const PAST: usize = 10;
 
-/// Follows the journal until the node daemon ends or the pipe closes.
+/// Prints events until the node daemon exits or stdout is closed.
 pub fn run(options: &Options) -> ExitCode {
     let is_text = options.text || (!options.json && std::io::stdout().is_terminal());
     let followed = Live::connect("events").and_then(|mut live| {
         if is_text {
             let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-            // Only root may read past events, and access lists do not filter them.
+            // Only privileged users may read past events, because ACLs do not filter them.
             let is_exempt =
                 std::env::var("CIB_user").ok().is_none_or(|user| cib::acl::is_exempt(&user));
             let past = is_exempt.then(|| status::event_files::last(&paths.events_dir(), PAST).ok());
@@ -47,13 +49,13 @@ pub fn run(options: &Options) -> ExitCode {
     }
 }
 
-/// Prints a line; false when nobody reads any more.
+/// Prints a line. Returns `false` if writing to stdout fails.
 fn say(line: &str) -> bool {
     let mut out = std::io::stdout().lock();
     writeln!(out, "{line}").and_then(|()| out.flush()).is_ok()
 }
 
-/// Returns the time and the sentence of an event.
+/// Formats a JSON event as its local time followed by its text.
 fn sentence(line: &str) -> Option<String> {
     let event: Value = serde_json::from_str(line).ok()?;
     let time = status::clock::local(event.get("time")?.as_i64()?);

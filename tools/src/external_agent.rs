@@ -1,4 +1,4 @@
-//! `crm_mon --external-agent`: calls a program for each operation of a resource, as set-ups do that are older than
+//! `crm_mon --external-agent`: runs a program for each resource operation, for setups that predate
 //! alerts.
 
 use std::collections::BTreeMap;
@@ -9,20 +9,20 @@ use client::live::Live;
 use model::ExecStatus;
 use serde_json::Value;
 
-/// After the node daemon has ended, it is looked for so often.
+/// The delay before reconnecting to the node daemon.
 const PAUSE: Duration = Duration::from_secs(5);
 
-/// Whom to call.
+/// The program to run for each event, and its options.
 #[derive(Clone, Debug)]
 pub(crate) struct ExternalAgent {
     pub(crate) program: String,
     pub(crate) recipient: String,
-    /// Fencings are told, too.
+    /// `true` if the program also runs for fencing events.
     pub(crate) fencings: bool,
 }
 
 impl ExternalAgent {
-    /// Follows what happens in the cluster for as long as this process lives.
+    /// Watches cluster events and runs the program for each one. Never returns.
     #[allow(clippy::disallowed_methods, reason = "a thread of its own")]
     pub(crate) fn follow(&self) -> ! {
         loop {
@@ -34,7 +34,7 @@ impl ExternalAgent {
                     true
                 })
             });
-            // the node daemon comes back, or is stopped for now
+            // Ignore the error and retry, because the node daemon may be restarting or stopped.
             drop(followed);
             std::thread::sleep(PAUSE);
         }
@@ -54,7 +54,7 @@ impl ExternalAgent {
         }
     }
 
-    /// Returns what the program is told of an event; nothing for one that it does not hear of.
+    /// Returns the `CRM_notify_*` variables for an event, or `None` if the event is not reported.
     fn variables(&self, line: &str) -> Option<BTreeMap<&'static str, String>> {
         let event: Value = serde_json::from_str(line).ok()?;
         let text = |name: &str| event.get(name).and_then(Value::as_str).unwrap_or_default();

@@ -1,5 +1,5 @@
-//! The fence agents that Pacemaker's own package provided: `fence_watchdog`, and `fence_legacy` for the plugins
-//! of cluster-glue, such as `external/ipmi`.
+//! The fence agents that Pacemaker's own package provides: `fence_watchdog`, and `fence_legacy` for
+//! cluster-glue plugins such as `external/ipmi`.
 
 use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt as _;
@@ -13,7 +13,8 @@ use super::answer::Answer;
 
 type Parameters = BTreeMap<String, String>;
 
-/// Runs `fence_watchdog`. It only describes itself: the fencer reads its host list and waits for the watchdog.
+/// Runs `fence_watchdog`. The agent never fences: the fencer reads the device's host list and waits
+/// for the watchdog.
 pub(crate) fn run_watchdog(arguments: &[String]) -> ExitCode {
     let answer = match action(&parameters(arguments)) {
         "metadata" => metadata(
@@ -38,7 +39,7 @@ pub(crate) fn run_legacy(arguments: &[String]) -> ExitCode {
     let is_sbd = plugin == model::fence_agent::SBD_PLUGIN;
     let answer = if action(&parameters) == "metadata" {
         let actions = ["on", "off", "reboot", "list", "monitor", "metadata"];
-        // a mailbox cannot switch a host on
+        // An sbd mailbox cannot power on a host, so omit the action `on`.
         metadata(plugin, "A plugin of cluster-glue", &actions[usize::from(is_sbd)..])
     } else if is_sbd {
         use_mailboxes(&parameters).map_or_else(failure, Answer::text)
@@ -54,7 +55,7 @@ pub(crate) fn run_legacy(arguments: &[String]) -> ExitCode {
     answer.print()
 }
 
-/// Reads `-o ACTION`, or without arguments the lines `NAME=VALUE` of the standard input.
+/// Reads the agent's parameters from `-o ACTION`, or else from `NAME=VALUE` lines on stdin.
 fn parameters(arguments: &[String]) -> Parameters {
     if let [option, action] = arguments
         && option == "-o"
@@ -96,8 +97,8 @@ fn metadata(name: &str, description: &str, actions: &[&str]) -> Answer {
     ))
 }
 
-/// Returns the call of cluster-glue's `stonith`. The parameters are in its environment, which hides passwords from
-/// other users.
+/// Builds the command for cluster-glue's `stonith`. Parameters are passed in the environment to
+/// hide passwords from other users.
 fn plugin_command(plugin: &str, parameters: &Parameters) -> Result<Command, String> {
     let mut command = Command::new("stonith");
     command.args(["-t", plugin, "-E"]).envs(parameters);
@@ -111,7 +112,8 @@ fn plugin_command(plugin: &str, parameters: &Parameters) -> Result<Command, Stri
     Ok(command)
 }
 
-/// Does the work of `external/sbd`, whose script was a part of the package sbd. Returns the output.
+/// Implements the `external/sbd` plugin, originally a script in the sbd package, and returns its
+/// output.
 fn use_mailboxes(parameters: &Parameters) -> Result<String, String> {
     let named = parameters.get("sbd_device").map_or("", String::as_str).split(';').map(str::trim);
     let disks = named.filter(|disk| !disk.is_empty()).map(Into::into).collect();
@@ -126,7 +128,7 @@ fn use_mailboxes(parameters: &Parameters) -> Result<String, String> {
             let slots = lists
                 .filter_map(|list| list.map_err(|failed| error = failed).ok())
                 .collect::<Vec<_>>();
-            // a message needs more than half of the disks
+            // Delivering a message requires a majority of the disks.
             if slots.len() * 2 <= disks.len() {
                 return Err(error);
             }

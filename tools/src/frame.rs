@@ -1,4 +1,4 @@
-//! What tools have in common: how they read options, and the XML around their answers.
+//! Option parsing and XML result wrapping shared by the tools.
 
 use cib::Element;
 use model::ExitCode;
@@ -8,7 +8,10 @@ pub(crate) use status::result_xml::with_text;
 use super::answer::{Answer, VERSION};
 use super::options::{Options, Spec, Takes};
 
-/// Reads the options of a tool; what is wrong, `--help` and `--version` are answered at once.
+/// Parses a tool's options.
+///
+/// # Errors
+/// Returns the output to print for a usage error, `--help` or `--version`.
 pub(crate) fn options(
     tool: &str,
     arguments: &[String],
@@ -37,13 +40,13 @@ pub(crate) fn options(
     Ok(options)
 }
 
-/// Has all that is printed from now on go into a file.
+/// Redirects stdout to `file`.
 fn write_to(file: &str) -> std::io::Result<()> {
     let file = std::fs::File::create(file)?;
     Ok(nix::unistd::dup2_stdout(file)?)
 }
 
-/// Reads the options of one of corosync's tools, which show their usage with what is wrong.
+/// Parses the options of a corosync tool. A parse error includes the usage text.
 pub(crate) fn corosync_options(
     tool: &str,
     arguments: &[String],
@@ -59,7 +62,7 @@ pub(crate) fn corosync_options(
     Ok(options)
 }
 
-/// Tells whether a tool is to answer in XML.
+/// Returns `true` if `--output-as` selects XML.
 pub(crate) fn wants_xml(options: &Options) -> Result<bool, Answer> {
     match options.value("output-as") {
         None | Some("text") => Ok(false),
@@ -71,12 +74,12 @@ pub(crate) fn wants_xml(options: &Options) -> Result<bool, Answer> {
     }
 }
 
-/// Puts elements into the frame that tools give their XML.
+/// Wraps elements in a successful `pacemaker-result` element.
 pub(crate) fn xml(tool: &str, arguments: &[String], parts: Vec<Element>) -> Answer {
     framed(tool, arguments, parts, ExitCode::Ok, "")
 }
 
-/// Puts a failure into that frame, where XML was asked for.
+/// Wraps a failure in a `pacemaker-result` element if `xml` is `true`.
 pub(crate) fn failed(tool: &str, arguments: &[String], xml: bool, answer: Answer) -> Answer {
     if !xml {
         return answer;
@@ -85,7 +88,7 @@ pub(crate) fn failed(tool: &str, arguments: &[String], xml: bool, answer: Answer
     framed(tool, arguments, Vec::new(), code, &answer.err)
 }
 
-/// Puts elements and how it ended into that frame.
+/// Wraps elements in a `pacemaker-result` element with the exit status and errors of `answer`.
 pub(crate) fn with_status(
     tool: &str,
     arguments: &[String],
@@ -106,7 +109,7 @@ fn framed(
     Answer { out, err: String::new(), code: Some(code) }
 }
 
-/// Reads a time as tools take it: `5`, `5s`, `100ms`, `2min`, `PT5M`; the answer is in milliseconds.
+/// Parses a duration such as `5`, `5s`, `100ms`, `2min` or `PT5M` into milliseconds.
 pub(crate) fn milliseconds(text: &str) -> Option<u64> {
     text.parse::<model::Interval>().ok().map(|interval| interval.0)
 }

@@ -26,7 +26,7 @@ const SPECS: [Spec; 14] = [
     ('W', "week", Takes::Nothing),
 ];
 
-/// Runs the tool.
+/// Runs `iso8601`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments, clock::here()).print()
 }
@@ -62,7 +62,7 @@ fn answer(arguments: &[String], now: Moment) -> Answer {
     }
 }
 
-/// Returns what to print, and the date that `--expected` is compared with.
+/// Returns the output text and the date to compare with `--expected`.
 fn tell(
     options: &Options,
     now: Moment,
@@ -98,7 +98,7 @@ fn tell(
             Duration::parse(text).ok_or_else(|| format!("Invalid duration specified: {text}"))?;
         say("Duration", &duration.to_string());
         if let Some(date) = date {
-            // the end is always shown where the beginning was written
+            // The end is always shown with the UTC offset of the start date.
             let end = write(date.after(duration), true);
             say("Duration ends at", &end);
             compared = Some(end);

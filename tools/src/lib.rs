@@ -1,4 +1,4 @@
-//! The smaller tools: `cibadmin`, `crm_*` and their like, a file each.
+//! The Pacemaker- and corosync-compatible command-line tools, such as `cibadmin` and `crm_*`.
 
 mod access_view;
 pub(crate) mod answer;
@@ -54,10 +54,11 @@ mod stonith_admin;
 #[cfg(test)]
 mod testing;
 
-/// A tool: its arguments without its own name in, what the process exits with out.
+/// The entry point of a tool. It takes the arguments without the program name and returns the exit
+/// status.
 pub type Tool = fn(&[String]) -> model::ExitCode;
 
-/// The tools by the names they are called by; one line each.
+/// The tools by program name.
 const TOOLS: &[(&str, Tool)] = &[
     ("attrd_updater", attrd_updater::run),
     ("cibadmin", cibadmin::run),

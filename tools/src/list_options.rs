@@ -1,4 +1,5 @@
-//! `--list-options` of `crm_attribute` and `crm_resource`: which options the cluster understands.
+//! The `--list-options` output of `crm_attribute` and `crm_resource`, which describes the supported
+//! options.
 
 use std::fmt::Write as _;
 
@@ -8,7 +9,7 @@ use pcs::metadata::{OptionClass, Parameter};
 use super::answer::VERSION_NUMBER;
 use super::frame;
 
-/// What a list is called in text and in XML.
+/// The name and descriptions of an option list.
 pub(super) struct Title {
     pub(super) name: &'static str,
     pub(super) short: &'static str,
@@ -35,7 +36,7 @@ fn title(class: OptionClass) -> Title {
     }
 }
 
-/// Lists the options of a class; with `all`, also those that few people need.
+/// Formats the options of a class as text. Advanced options are included only if `all` is `true`.
 pub(super) fn text(class: OptionClass, all: bool) -> String {
     let title = title(class);
     let options = pcs::builtin::options(class);
@@ -75,7 +76,8 @@ fn describe(out: &mut String, option: &Parameter, indent: &str) {
     );
 }
 
-/// Returns all options of a class as an agent describes its parameters, with two marks that agents do not have.
+/// Returns the options of a class as OCF agent metadata, with the extra attributes `advanced` and
+/// `generated`.
 pub(super) fn xml(class: OptionClass) -> Element {
     let flag = |is: bool| if is { "1" } else { "0" };
     let options = pcs::builtin::options(class);
@@ -91,7 +93,7 @@ fn described(name: &str, text: &str) -> Element {
     frame::with_text(name, text).with("lang", "en")
 }
 
-/// Returns an option as an agent describes a parameter.
+/// Converts an option to an OCF `parameter` element.
 pub(super) fn parameter(option: &Parameter) -> Element {
     let mut content = Element::new("content").with("type", option.kind.as_str());
     if let Some(default) = &option.default {
@@ -107,7 +109,7 @@ pub(super) fn parameter(option: &Parameter) -> Element {
         .with_child(content)
 }
 
-/// Returns parameters in the frame that an agent has around them.
+/// Wraps parameters in an OCF `resource-agent` element.
 pub(super) fn agent(title: &Title, parameters: impl Iterator<Item = Element>) -> Element {
     let mut all = Element::new("parameters");
     parameters.for_each(|parameter| all.push(parameter));

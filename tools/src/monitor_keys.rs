@@ -1,4 +1,4 @@
-//! `crm_mon` on a terminal: the state is shown again and again, and keys change what is shown.
+//! The interactive mode of `crm_mon`, in which keys change the display.
 
 use std::collections::BTreeSet;
 use std::io::Write as _;
@@ -24,7 +24,7 @@ Keys change what is shown:
 Any other key shows the state at once.
 ";
 
-/// What a key asks for.
+/// The action that a key press requests.
 #[derive(Debug, PartialEq, Eq)]
 enum Asked {
     Show,
@@ -32,7 +32,7 @@ enum Asked {
     Quit,
 }
 
-/// Shows the state until somebody quits or the terminal is gone.
+/// Refreshes the display until the user quits or the terminal is closed.
 pub(super) fn run(
     keys: &Keys,
     mut wanted: Wanted,
@@ -62,13 +62,14 @@ pub(super) fn run(
             None => Asked::Show,
         };
         if asked == Asked::Quit {
-            // the shell goes on below what was shown
+            // Start the shell prompt on a new line.
             let _gone = out.write_all(b"\n");
         }
     }
 }
 
-/// `summary` keeps the parts of the summary while it is hidden.
+/// Applies a key press to the display settings. `summary` saves the summary's sections while they
+/// are hidden.
 fn press(key: char, wanted: &mut Wanted, summary: &mut BTreeSet<Part>) -> Asked {
     let mut toggle = |parts: &[Part]| {
         let shown = parts.iter().any(|part| wanted.parts.contains(part));
@@ -108,7 +109,7 @@ fn press(key: char, wanted: &mut Wanted, summary: &mut BTreeSet<Part>) -> Asked 
         'b' => wanted.brief = !wanted.brief,
         'R' => wanted.detail = !wanted.detail,
         '?' | 'h' => return Asked::Help,
-        // Ctrl-C and Ctrl-D
+        // The control characters are Ctrl-C and Ctrl-D.
         'q' | '\u{3}' | '\u{4}' => return Asked::Quit,
         _ => {}
     }

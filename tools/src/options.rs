@@ -1,30 +1,34 @@
-//! Options as `getopt_long` reads them: clusters of letters, abbreviated long names, values in the
-//! same word or the next, in any order with other words, `--` ends them.
+//! A command-line parser compatible with `getopt_long`.
+//!
+//! It supports combined short options, abbreviated long names, attached or separate values, options
+//! mixed with positional arguments, and `--`.
 
 use std::iter::Peekable;
 
-/// Whether an option takes a value.
+/// The kind of value that an option takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Takes {
     Nothing,
     Value,
-    /// In the same word (`--show-access=color`), or in the next one if that is no option.
+    /// An optional value, either attached (`--show-access=color`) or in the next argument if that
+    /// is not an option.
     Maybe,
 }
 
-/// One option: its letter (a space when it has none), its long name, and whether it takes a value.
+/// An option's definition: its short name (a space if it has none), its long name and the kind of
+/// value it takes.
 pub(crate) type Spec = (char, &'static str, Takes);
 
-/// What was written.
+/// A parsed command line.
 #[derive(Debug, Default)]
 pub(crate) struct Options {
     given: Vec<(&'static str, Option<String>)>,
-    /// What is no option.
+    /// The positional arguments.
     pub(crate) words: Vec<String>,
 }
 
 impl Options {
-    /// Reads the arguments; the error is what is wrong with them, in the words of `getopt`.
+    /// Parses the arguments. Error messages use the wording of `getopt`.
     pub(crate) fn parse(arguments: &[String], specs: &[Spec]) -> Result<Self, String> {
         let mut options = Self::default();
         let mut rest = arguments.iter().peekable();
@@ -91,7 +95,7 @@ impl Options {
         Ok(())
     }
 
-    /// Tells whether an option was given.
+    /// Returns `true` if the option was given.
     pub(crate) fn has(&self, long: &str) -> bool {
         self.given.iter().any(|(name, _)| *name == long)
     }
@@ -101,7 +105,7 @@ impl Options {
         self.given.iter().map(|(name, value)| (*name, value.as_deref()))
     }
 
-    /// Returns an option's value; the last one counts.
+    /// Returns the value of an option's last occurrence.
     pub(crate) fn value(&self, long: &str) -> Option<&str> {
         self.given.iter().rev().find(|(name, _)| *name == long)?.1.as_deref()
     }
@@ -111,14 +115,16 @@ impl Options {
         self.given.iter().filter(move |(name, _)| *name == long).filter_map(|(_, v)| v.as_deref())
     }
 
-    /// Returns the last given of some options.
+    /// Returns the option in `longs` that appears last on the command line.
     pub(crate) fn last_of(&self, longs: &[&'static str]) -> Option<&'static str> {
         self.given.iter().rev().map(|(name, _)| *name).find(|name| longs.contains(name))
     }
 }
 
-/// Old names of options and what they are called now. Help does not show them, but agents and
-/// scripts write them, so every tool takes them that has the new one.
+/// Legacy option names and their current names.
+///
+/// The help omits them, but agents and scripts use them, so every tool with the current name
+/// accepts the legacy one too.
 const OLD_NAMES: [(&str, &str); 8] = [
     ("attr-id", "id"),
     ("attr-name", "name"),
@@ -136,7 +142,8 @@ fn find_long<'s>(name: &str, specs: &'s [Spec]) -> Result<&'s Spec, String> {
         let (_, new) = OLD_NAMES.iter().find(|(old, _)| *old == name)?;
         exact(new)
     };
-    // the originals divide their help into parts; here it is short enough to be shown whole
+    // Pacemaker's tools split their help into `--help-*` sections. Here each of these options shows
+    // the whole help.
     let part_of_help = || exact("help").filter(|_| name.starts_with("help-"));
     if let Some(spec) = exact(name).or_else(renamed).or_else(part_of_help) {
         return Ok(spec);
@@ -153,7 +160,7 @@ fn find_long<'s>(name: &str, specs: &'s [Spec]) -> Result<&'s Spec, String> {
     }
 }
 
-/// Takes the next word where it is no option.
+/// Consumes the next argument if it is not an option.
 fn word_after<'a>(rest: &mut Peekable<impl Iterator<Item = &'a String>>) -> Option<String> {
     rest.next_if(|word| !word.starts_with('-')).cloned()
 }

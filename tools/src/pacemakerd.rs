@@ -1,4 +1,5 @@
-//! `pacemakerd`: agents ask it for the version; the daemon itself is `systole node`.
+//! `pacemakerd`: reports the version, which resource agents query. The daemon itself is
+//! `systole node`.
 
 use cib::edit;
 use model::ExitCode;
@@ -25,14 +26,14 @@ const SPECS: [Spec; 10] = [
     ('s', "standby", Takes::Nothing),
 ];
 
-/// The version, and what this program was built from.
+/// The version and build string.
 pub(super) const BUILD: &str =
     concat!("Pacemaker 3.0.1 (Build: systole-", env!("CARGO_PKG_VERSION"), ")");
 
-/// What is built in, in Pacemaker's words.
+/// The supported features, using Pacemaker's names.
 pub(super) const FEATURES: &str = "corosync-ge-2 monotonic remote systemd";
 
-/// Runs the tool.
+/// Runs `pacemakerd`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }

@@ -1,10 +1,11 @@
-//! A patchset as people read it, in the form that `crm_shadow --diff` and Pacemaker's logs have.
+//! Formats a patchset in the text form used by `crm_shadow --diff` and Pacemaker's logs.
 
 use std::fmt::Write as _;
 
 use cib::{Content, Element, Version};
 
-/// Writes a patchset as lines: `--` deleted, `++` made, `+ ` changed, `+~` moved.
+/// Formats a patchset as lines prefixed with `--` (deleted), `++` (created), `+ ` (modified) or
+/// `+~` (moved).
 pub(crate) fn render(patch: &Element) -> String {
     let mut out = String::new();
     versions(patch, &mut out);

@@ -1,4 +1,4 @@
-//! Agents, as `crm_resource` lists them and shows their metadata.
+//! The `crm_resource` commands that list agents and show their metadata.
 
 use std::fmt::Write as _;
 
@@ -12,7 +12,7 @@ use super::answer::Answer;
 use super::frame::with_text;
 use super::resource_call::{Call, Said, none};
 
-/// Lists, or shows metadata.
+/// Runs one of the agent listing commands or `--show-metadata`.
 pub(super) fn run(call: &Call, command: &str) -> Result<Said, Answer> {
     let place = call.options.value(command).unwrap_or_default();
     match command {
@@ -41,7 +41,8 @@ pub(super) fn run(call: &Call, command: &str) -> Result<Said, Answer> {
     }
 }
 
-/// The standards, as the established tool orders them; `service` stands for what this host has of LSB and systemd.
+/// Returns the available agent standards in Pacemaker's order. `service` is included if LSB or
+/// systemd is available.
 fn standards() -> Vec<String> {
     let here = agent_files::standards();
     let known = ["ocf", "lsb", "service", "systemd", "stonith"];
@@ -97,7 +98,7 @@ fn metadata(spec: &str) -> Result<Said, Answer> {
     let text = agent_files::metadata(&name).map_err(|why| {
         none(ExitCode::NoSuch, &format!("Metadata query for {spec} failed: {why}"))
     })?;
-    // the agent's own text, which is XML of its own
+    // Embed the agent's metadata as text, because it is a separate XML document.
     let xml = vec![with_text("metadata", &text)];
     let text = if text.ends_with('\n') { text } else { format!("{text}\n") };
     Ok(Said { text, xml, ..Said::default() })

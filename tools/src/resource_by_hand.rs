@@ -1,4 +1,4 @@
-//! Agents run on this node, whatever the cluster makes of it: `crm_resource --force-start` and its like, and
+//! The `crm_resource` commands that run an agent locally, bypassing the cluster: `--force-*` and
 //! `--validate`.
 
 use std::fmt::Write as _;
@@ -15,7 +15,8 @@ use super::answer::Answer;
 use super::frame::with_text;
 use super::resource_call::{Call, Said, TOOL, fail, none};
 
-/// `--validate`: has an agent check parameters, those of a resource or those that are given.
+/// Runs `--validate`, in which an agent checks a resource's parameters or those on the command
+/// line.
 pub(super) fn validate(call: &mut Call) -> Result<Said, Answer> {
     let names = ["class", "provider", "agent"];
     if !names.iter().any(|name| call.options.has(name)) {
@@ -46,7 +47,7 @@ pub(super) fn validate(call: &mut Call) -> Result<Said, Answer> {
     run(call, &element, "validate", "validate-all")
 }
 
-/// `--force-…`: runs an agent's action for a resource.
+/// Runs a `--force-*` command, which executes an agent action locally.
 pub(super) fn force(call: &mut Call, word: &str, action: &str) -> Result<Said, Answer> {
     let element = primitive(call, word)?;
     let document = call.document()?;
@@ -66,9 +67,10 @@ pub(super) fn force(call: &mut Call, word: &str, action: &str) -> Result<Said, A
     run(call, &element, word, action)
 }
 
-/// Returns the primitive that is meant, with what its template says; of a clone, the one in it.
+/// Returns the selected primitive with its template expanded. For a clone, returns the cloned
+/// primitive.
 fn primitive(call: &mut Call, word: &str) -> Result<Element, Answer> {
-    // without a name there is no need for a document
+    // Report a missing `--resource` before connecting to the CIB.
     call.resource()?;
     let document = call.document()?;
     let mut element = call.element(&document)?;
@@ -104,7 +106,7 @@ fn run(call: &mut Call, element: &Element, word: &str, action: &str) -> Result<S
     }
     let words = call.instead()?;
     let agent = AgentName::of(element);
-    // what was asked for: a clone is called by its own name
+    // Use the name from the command line, so that a clone is reported under its own name.
     let resource = call.options.value("resource").unwrap_or_default();
     let mut said = Said::default();
     let mut overrides = Element::new("overrides");
@@ -166,13 +168,13 @@ fn run(call: &mut Call, element: &Element, word: &str, action: &str) -> Result<S
     Ok(said)
 }
 
-/// Returns what the agent said, where that is worth showing.
+/// Returns the agent's output if the action failed or tracing is on, and an empty string otherwise.
 fn output(done: &Done, trace: bool) -> String {
     if !trace && done.code == 0 {
         return String::new();
     }
     let said = done.output();
-    // what the agent complains of ends with an empty line
+    // The agent's stderr is followed by an empty line.
     let end = if done.complaints.is_empty() { "" } else { "\n" };
     format!("{said}{end}")
 }

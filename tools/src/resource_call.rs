@@ -1,4 +1,4 @@
-//! One call of `crm_resource`: what its commands read and change, and how they fail.
+//! The context of one `crm_resource` invocation: options, CIB access, output and errors.
 
 use std::time::Duration;
 
@@ -20,28 +20,27 @@ use super::frame;
 use super::options::Options;
 use super::resource_queries::meant;
 
-/// The tool's name.
 pub(super) const TOOL: &str = "crm_resource";
 
-/// What a command says, in both forms.
+/// A command's output, as text and as XML.
 #[derive(Debug, Default)]
 pub(super) struct Said {
     pub(super) text: String,
-    /// For standard error, beside the text.
+    /// The text for stderr.
     pub(super) remark: String,
     pub(super) xml: Vec<Element>,
-    /// How it ended, where that is no error of the tool.
+    /// The exit status, for a command that ran but has a nonzero result to report.
     pub(super) code: Option<ExitCode>,
 }
 
 impl Said {
-    /// Says the same with and without XML, where there is nothing to put into elements.
+    /// Creates an output that has only text and no XML elements.
     pub(super) fn text(text: impl Into<String>) -> Self {
         Self { text: text.into(), ..Self::default() }
     }
 }
 
-/// One call of the tool.
+/// The options and CIB connection of one `crm_resource` invocation.
 pub(super) struct Call {
     pub(super) options: Options,
     source: Option<CibSource>,
@@ -60,12 +59,12 @@ impl Call {
         self.source.as_mut().ok_or_else(|| fail(ExitCode::Software, "there is no configuration"))
     }
 
-    /// Returns the document.
+    /// Queries the CIB.
     pub(super) fn document(&mut self) -> Result<Element, Answer> {
         self.source()?.query().map_err(|error| not_connected(&error))
     }
 
-    /// Tells whether the running cluster is asked, not a file.
+    /// Returns `true` if the CIB source is the live cluster rather than a file.
     pub(super) fn is_live(&mut self) -> Result<bool, Answer> {
         Ok(self.source()?.is_live())
     }
@@ -75,7 +74,8 @@ impl Call {
         live()?.info().map(|info| info.local_node).map_err(|error| no_controller(&error))
     }
 
-    /// Returns the state of nodes and resources in a document.
+    /// Returns the status of the nodes and resources in `document`, plus live information if
+    /// available.
     pub(super) fn seen(&mut self, document: &Element) -> Result<Seen, Answer> {
         let mut seen = facts::seen(document);
         if self.is_live()? {
@@ -85,14 +85,14 @@ impl Call {
         Ok(seen)
     }
 
-    /// Changes the document.
+    /// Applies a change to the CIB.
     pub(super) fn change(&mut self, request: &cib::edit::Request) -> Result<(), Answer> {
         self.source()?.send(request).map_err(|error| {
             fail(error.code(), format!("Error performing operation: {}", error.chain()))
         })
     }
 
-    /// Returns the resource that is meant; a command that needs one fails without.
+    /// Returns the value of `--resource`, or a usage error if it is missing.
     pub(super) fn resource(&self) -> Result<&str, Answer> {
         self.options
             .value("resource")
@@ -100,14 +100,16 @@ impl Call {
             .ok_or_else(|| fail(ExitCode::Usage, "Must supply a resource id with -r"))
     }
 
-    /// Returns the resource that is meant, as it stands in the document: of an instance (`A:0`)
-    /// that is what it is an instance of.
+    /// Returns the CIB element of the selected resource. For a clone instance such as `A:0`,
+    /// returns the element of `A`.
     pub(super) fn element(&self, document: &Element) -> Result<Element, Answer> {
         self.named(document, self.resource()?)
     }
 
-    /// Fails where nothing is called as the resource that is meant. The parts of a bundle are resources, too, though the
-    /// document does not name them; what stands in a clone of unique instances is none: each has its number.
+    /// Returns an error if the selected resource does not exist.
+    ///
+    /// The implicit parts of a bundle count as resources, although they are not in the CIB. A
+    /// member of a globally unique clone must be named with its instance number.
     pub(super) fn known(&self, document: &Element, status: &Status) -> Result<(), Answer> {
         let id = self.resource()?;
         if !meant(&status.resources, id).is_empty() {
@@ -125,7 +127,7 @@ impl Call {
         Ok(())
     }
 
-    /// Returns a resource as it stands in the document.
+    /// Returns the CIB element of the resource `id`, or an error that suggests a similar name.
     pub(super) fn named(&self, document: &Element, id: &str) -> Result<Element, Answer> {
         find(document, id).cloned().ok_or_else(|| {
             let near = pcs::resource::near(document, id);
@@ -134,13 +136,13 @@ impl Call {
         })
     }
 
-    /// Returns the node that is meant, if one is.
+    /// Returns the value of `--node`, if any.
     pub(super) fn node(&self) -> Option<&str> {
         let given = self.options.value("node").or(self.options.value("host-uname"));
         given.filter(|name| !name.is_empty())
     }
 
-    /// Returns how long may be waited.
+    /// Returns the value of `--timeout`, or `None` if it is absent or zero.
     pub(super) fn patience(&self) -> Result<Option<Duration>, Answer> {
         let Some(text) = self.options.value("timeout") else { return Ok(None) };
         match frame::milliseconds(text) {
@@ -153,7 +155,7 @@ impl Call {
         }
     }
 
-    /// Returns the parameters that were given as words, to be used instead of the document's.
+    /// Returns the `NAME=VALUE` arguments, which override the resource's configured parameters.
     pub(super) fn instead(&self) -> Result<Vec<(String, String)>, Answer> {
         let pair = |word: &String| {
             let (name, value) = word.split_once('=').filter(|(name, _)| !name.is_empty())?;
@@ -169,7 +171,7 @@ impl Call {
             .collect()
     }
 
-    /// Tells that a quiet answer is wanted.
+    /// Returns `true` if `--quiet` was given.
     pub(super) fn is_quiet(&self) -> bool {
         self.options.has("quiet")
     }
@@ -179,7 +181,7 @@ fn not_found(id: &str, hint: &str) -> Answer {
     none(ExitCode::NoSuch, &format!("Resource '{id}' not found{hint}"))
 }
 
-/// Finds a resource by its name or that of an instance.
+/// Finds a resource by its id or by the id of one of its instances.
 pub(super) fn find<'a>(document: &'a Element, id: &str) -> Option<&'a Element> {
     pcs::resource::find(document, id).or_else(|| {
         let (base, number) = id.rsplit_once(':')?;
@@ -188,12 +190,12 @@ pub(super) fn find<'a>(document: &'a Element, id: &str) -> Option<&'a Element> {
     })
 }
 
-/// Makes a failure that names the tool.
+/// Creates a failure whose message is prefixed with the tool's name.
 pub(super) fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
     Answer::fail(code, format!("{TOOL}: {text}"))
 }
 
-/// Makes a failure of a command that was understood.
+/// Creates a failure that ends with Pacemaker's "Error performing operation" line.
 pub(super) fn none(code: ExitCode, text: &str) -> Answer {
     fail(code, format!("{text}\nError performing operation: {code}"))
 }
@@ -205,7 +207,7 @@ fn not_connected(error: &SourceError) -> Answer {
     answer
 }
 
-/// Says that the running cluster could not be asked.
+/// Creates the failure for an unreachable controller.
 pub(super) fn no_controller(error: &LiveError) -> Answer {
     let mut answer = fail(error.code(), format!("Error connecting to the controller: {error}"));
     answer.err.push_str(&format!("Error performing operation: {}\n", error.code()));

@@ -1,4 +1,4 @@
-//! `crm_resource --digests`: what is compared to find out that parameters have changed.
+//! `crm_resource --digests`: shows the digests used to detect changed parameters.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! The operation histories of resources: shown, forgotten, and failures made up for tests.
+//! The `crm_resource` commands that list and clear operation histories and inject failures.
 
 use std::collections::HashMap;
 use std::fmt::Write as _;
@@ -14,7 +14,8 @@ use super::frame;
 use super::resource_call::{Call, Said, fail, find, live, no_controller};
 use super::resource_queries::{places, primitives};
 
-/// `--list-operations` and `--list-all-operations`; the former shows only nodes that are here.
+/// Runs `--list-operations`, which covers only online nodes, or `--list-all-operations` if `all` is
+/// `true`.
 pub(super) fn operations(call: &mut Call, all: bool) -> Result<Said, Answer> {
     let document = call.document()?;
     let status = call.seen(&document)?.status;
@@ -59,8 +60,10 @@ fn agent(resource: &Element) -> String {
     }
 }
 
-/// Returns where the operations begin that made a resource what it is: after its last stop, with
-/// its last start, or with what implies that it was started before.
+/// Returns the index of the first operation of a resource's current activation.
+///
+/// That is the last start, or else the last operation that implies a start, but never before the
+/// end of the last stop.
 fn active_since(operations: &[&Element]) -> usize {
     let last = |test: &dyn Fn(&Element) -> bool| operations.iter().rposition(|op| test(op));
     let is = |operation: &Element, tasks: &[&str]| {
@@ -74,7 +77,8 @@ fn active_since(operations: &[&Element]) -> usize {
     started.unwrap_or(0).max(stopped.map_or(0, |stop| stop + 1))
 }
 
-/// Primitives by their ids and names; of instances with one id, the one that is most alive.
+/// Indexes the primitives by id and name. Among instances with the same key, active and promoted
+/// ones are preferred.
 fn by_name(all: &[ResourceStatus]) -> HashMap<&str, &ResourceStatus> {
     let alive = |one: &ResourceStatus| (one.active, one.role == "Promoted");
     let mut found: HashMap<&str, &ResourceStatus> = HashMap::new();
@@ -89,7 +93,7 @@ fn by_name(all: &[ResourceStatus]) -> HashMap<&str, &ResourceStatus> {
     found
 }
 
-/// The line of a resource without its node, as it stands before each of its operations.
+/// Returns a resource's status line without its node, used as the prefix of each of its operations.
 fn headline(named: &HashMap<&str, &ResourceStatus>, id: &str, status: &Status) -> String {
     let of_instance = id.rsplit_once(':').and_then(|(base, number)| {
         number.parse::<u32>().ok()?;
@@ -99,7 +103,7 @@ fn headline(named: &HashMap<&str, &ResourceStatus>, id: &str, status: &Status) -
     primitive.map_or_else(|| id.to_owned(), |one| status::status_text::state_line(one, status))
 }
 
-/// One entry of a history.
+/// An entry in an operation history.
 struct Operation<'a> {
     node: &'a str,
     key: &'a str,
@@ -162,7 +166,7 @@ impl<'a> Operation<'a> {
     }
 }
 
-/// Returns the resource that is treated as one with this: the group or clone it is in.
+/// Returns the outermost group or clone that contains `element`, or `element` itself.
 fn collective<'a>(document: &'a Element, element: &'a Element) -> &'a Element {
     let mut whole = element;
     while let Some(above) = whole.id().and_then(|id| pcs::resource::parent(document, id)) {
@@ -171,7 +175,7 @@ fn collective<'a>(document: &'a Element, element: &'a Element) -> &'a Element {
     whole
 }
 
-/// Returns (primitive, node) of what is forgotten.
+/// Returns the `(primitive, node)` pairs whose history a cleanup affects.
 fn forgotten(
     document: &Element,
     whole: Option<&Element>,
@@ -198,7 +202,7 @@ fn forgotten(
     found
 }
 
-/// Returns an element for a resource that only histories know any more.
+/// Returns a placeholder element if `id` has an operation history but is no longer configured.
 fn orphan(document: &Element, id: &str) -> Option<Element> {
     let histories = document.child("status")?.descendants().filter(|e| e.name() == "lrm_resource");
     let mut known = histories.filter_map(Element::id);
@@ -206,7 +210,7 @@ fn orphan(document: &Element, id: &str) -> Option<Element> {
     gone.then(|| Element::new("primitive").with("id", id))
 }
 
-/// `--cleanup` (`only_failed`) and `--refresh`.
+/// Runs `--cleanup` if `only_failed` is `true`, and `--refresh` otherwise.
 pub(super) fn forget(call: &mut Call, only_failed: bool) -> Result<Said, Answer> {
     let document = call.document()?;
     let whole = if call.options.has("resource") {
@@ -282,7 +286,7 @@ fn act(kind: Kind) -> Result<(), Answer> {
     }
 }
 
-/// `--fail`.
+/// Runs `--fail`.
 pub(super) fn fail_resource(call: &mut Call) -> Result<Said, Answer> {
     let id = call.resource()?.to_owned();
     let document = call.document()?;
@@ -295,7 +299,7 @@ pub(super) fn fail_resource(call: &mut Call) -> Result<Said, Answer> {
             format!("'{id}' is a {}; name the primitive that is to fail", element.name()),
         ));
     }
-    // on the one node where it runs, when none is named
+    // Without `--node`, use the resource's node if it runs on exactly one.
     let node = if node.is_empty() {
         let status = call.seen(&document)?.status;
         match places(&status, &id).as_slice() {

@@ -1,5 +1,5 @@
-//! Attributes of resources, as `crm_resource` shows, sets and deletes them; resources deleted and
-//! restarted.
+//! The `crm_resource` commands that get, set and delete attributes, and that delete and restart
+//! resources.
 
 use std::fmt::Write as _;
 use std::time::Instant;
@@ -16,7 +16,7 @@ use super::frame::with_text;
 use super::resource_call::{Call, Said, fail, library_failure, session};
 use super::resource_relations;
 
-/// The kind of set a command means.
+/// Returns the element name of the attribute set that the options select.
 fn kind(call: &Call) -> &'static str {
     if call.options.has("meta") {
         "meta_attributes"
@@ -27,7 +27,7 @@ fn kind(call: &Call) -> &'static str {
     }
 }
 
-/// `--get-parameter`.
+/// Runs `--get-parameter`.
 pub(super) fn get(call: &mut Call) -> Result<Said, Answer> {
     let name = call.options.value("get-parameter").unwrap_or_default().to_owned();
     let document = call.document()?;
@@ -47,7 +47,8 @@ pub(super) fn get(call: &mut Call) -> Result<Said, Answer> {
     Ok(Said { text: format!("{value}\n"), xml: vec![list], ..Said::default() })
 }
 
-/// `--get-property`: an attribute of the element itself (`class`, `type`).
+/// Runs `--get-property`, which reads an XML attribute of the resource element, such as `class` or
+/// `type`.
 pub(super) fn get_property(call: &mut Call) -> Result<Said, Answer> {
     let name = call.options.value("get-property").unwrap_or_default().to_owned();
     let document = call.document()?;
@@ -61,9 +62,11 @@ pub(super) fn get_property(call: &mut Call) -> Result<Said, Answer> {
     }
 }
 
-/// Returns the resources whose attribute is changed, and what is to be said of that. A meta attribute of a clone and of
-/// what is cloned is changed where it is, a new one is the clone's, since all instances are to have it. A group's is
-/// changed in the members that have their own, too.
+/// Returns the resources on which to change an attribute, and a note for the user.
+///
+/// For a clone or its child, a meta-attribute is changed where it is already set. A new one goes on
+/// the clone, so that all instances get it. For a group, members that set the meta-attribute
+/// themselves are changed too.
 fn owners(
     call: &Call,
     document: &Element,
@@ -75,7 +78,7 @@ fn owners(
     if kind != "meta_attributes" || call.options.has("force") {
         return Ok((vec![element], String::new()));
     }
-    // several with one name are there as well
+    // An error means several matches, so the attribute is present in that case too.
     let has = |one: &Element| !matches!(found(call, one, kind, name), Ok(None));
     let id = element.id().unwrap_or_default();
     if pcs::resource::is_clone(&element) {
@@ -102,7 +105,10 @@ fn owners(
     Ok((all, String::new()))
 }
 
-/// Returns (set, pair) of the places where an attribute is, as far as options narrow it down.
+/// Finds the `nvpair` of an attribute, honoring `--set-name` and `--nvpair`.
+///
+/// # Errors
+/// Returns an error if several pairs match.
 fn found<'a>(
     call: &Call,
     element: &'a Element,
@@ -140,7 +146,7 @@ fn found<'a>(
     }
 }
 
-/// `--set-parameter`.
+/// Runs `--set-parameter`.
 pub(super) fn set(call: &mut Call) -> Result<Said, Answer> {
     let name = call.options.value("set-parameter").unwrap_or_default().to_owned();
     call.resource()?;
@@ -170,7 +176,7 @@ pub(super) fn set(call: &mut Call) -> Result<Said, Answer> {
     Ok(Said::text(if call.is_quiet() { String::new() } else { text }))
 }
 
-/// Makes the request that sets an attribute, and says what it does.
+/// Builds the request that sets an attribute, and appends a description of it to `text`.
 fn setting(
     call: &Call,
     element: &Element,
@@ -208,13 +214,13 @@ fn setting(
     Ok(Request::Modify { target, xml, allow_create: false })
 }
 
-/// Makes the id of a pair; what no id may hold becomes an underscore.
+/// Builds the id of an `nvpair`, replacing invalid characters with underscores.
 pub(super) fn pair_id(set: &str, name: &str) -> String {
     let allowed = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
     format!("{set}-{name}").chars().map(|c| if allowed(c) { c } else { '_' }).collect()
 }
 
-/// `--delete-parameter`.
+/// Runs `--delete-parameter`.
 pub(super) fn delete(call: &mut Call) -> Result<Said, Answer> {
     let name = call.options.value("delete-parameter").unwrap_or_default().to_owned();
     call.resource()?;
@@ -234,7 +240,8 @@ pub(super) fn delete(call: &mut Call) -> Result<Said, Answer> {
     Ok(Said::text(if call.is_quiet() { String::new() } else { text }))
 }
 
-/// Checks that a command names the kind of element, as one that changes it must.
+/// Returns the selected resource after checking that `--resource-type` is given and matches its
+/// element name.
 fn typed(call: &Call, document: &Element) -> Result<Element, Answer> {
     let element = call.element(document)?;
     let Some(kind) = call.options.value("resource-type") else {
@@ -249,7 +256,7 @@ fn typed(call: &Call, document: &Element) -> Result<Element, Answer> {
     ))
 }
 
-/// `--set-property`: an attribute of the element itself.
+/// Runs `--set-property`, which sets an XML attribute of the resource element.
 pub(super) fn set_property(call: &mut Call) -> Result<Said, Answer> {
     call.resource()?;
     let document = call.document()?;
@@ -266,7 +273,7 @@ pub(super) fn set_property(call: &mut Call) -> Result<Said, Answer> {
     Ok(Said::default())
 }
 
-/// `--delete`.
+/// Runs `--delete`.
 pub(super) fn delete_resource(call: &mut Call) -> Result<Said, Answer> {
     call.resource()?;
     let document = call.document()?;

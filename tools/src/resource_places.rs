@@ -1,4 +1,4 @@
-//! Constraints that move resources: `crm_resource --move`, `--ban` and `--clear`.
+//! The `crm_resource` commands that manage location constraints: `--move`, `--ban` and `--clear`.
 
 use std::fmt::Write as _;
 
@@ -14,7 +14,7 @@ use super::answer::Answer;
 use super::resource_call::{Call, Said, fail};
 use super::resource_queries::{meant, places};
 
-/// What a constraint that is made here is like.
+/// The parameters of a location constraint created by `--move` or `--ban`.
 struct Wish<'a> {
     resource: &'a str,
     node: &'a str,
@@ -37,7 +37,7 @@ impl Wish<'_> {
     }
 }
 
-/// Says what a ban means, as nobody expects it.
+/// Returns the warning that explains the lasting effect of a ban.
 fn warning(ban: &Element, wish: &Wish<'_>) -> String {
     let Wish { resource, node, .. } = wish;
     let what = if wish.promoted { "being promoted" } else { "running" };
@@ -50,7 +50,7 @@ fn warning(ban: &Element, wish: &Wish<'_>) -> String {
     )
 }
 
-/// Returns when a lifetime that begins now is over.
+/// Returns the expiry time for `--lifetime`, counted from now.
 fn until(call: &Call) -> Result<Option<String>, Answer> {
     let Some(text) = call.options.value("lifetime") else { return Ok(None) };
     let end = text
@@ -66,13 +66,13 @@ fn until(call: &Call) -> Result<Option<String>, Answer> {
     }
 }
 
-/// What the three commands start from.
+/// The CIB and resource state that `--move`, `--ban` and `--clear` work from.
 struct Scene {
     document: Element,
     resource: String,
     promoted: bool,
     is_promotable: bool,
-    /// Where it is: nodes, and those where it is promoted.
+    /// The nodes on which the resource is active.
     active: Vec<String>,
     promoted_on: Vec<String>,
 }
@@ -110,7 +110,7 @@ fn scene(call: &mut Call) -> Result<Scene, Answer> {
     Ok(Scene { document, resource, promoted, is_promotable, active, promoted_on })
 }
 
-/// Tells whether instances of a resource can be promoted: it is in a clone that is promotable, or in a bundle.
+/// Returns `true` if the resource is or belongs to a promotable clone or a bundle.
 fn is_promotable(all: &[ResourceStatus], id: &str) -> bool {
     all.iter().any(|one| match one.kind {
         ResourceKind::Clone { promotable: true, .. } | ResourceKind::Bundle { .. } => {
@@ -120,13 +120,13 @@ fn is_promotable(all: &[ResourceStatus], id: &str) -> bool {
     })
 }
 
-/// Returns the one node that is meant when none is named.
+/// Returns the resource's only node, for use when `--node` is not given.
 fn only_place(scene: &Scene) -> Result<&str, Answer> {
     if let [only] = scene.active.as_slice() {
         return Ok(only);
     }
     match scene.promoted_on.as_slice() {
-        // of what is promoted in one place, that is the place that counts
+        // If there is exactly one promoted instance, use its node.
         [only] => Ok(only),
         promoted => {
             let (count, how) = if scene.promoted {
@@ -147,7 +147,8 @@ fn only_place(scene: &Scene) -> Result<&str, Answer> {
 }
 
 fn put(call: &mut Call, xml: Element) -> Result<(), Answer> {
-    // it takes the place of an earlier one with that name, whether that has a rule or a node
+    // Replace an existing constraint with the same id completely, because it may use a rule instead
+    // of a node.
     let document = call.document()?;
     let is_there = constraints(&document).any(|constraint| constraint.id() == xml.id());
     let target = Target::Section("constraints".to_owned());
@@ -158,7 +159,7 @@ fn put(call: &mut Call, xml: Element) -> Result<(), Answer> {
     })
 }
 
-/// `--ban`, also `--move` without a node.
+/// Runs `--ban`, or `--move` without a node.
 pub(super) fn ban(call: &mut Call) -> Result<Said, Answer> {
     let scene = scene(call)?;
     let node = match call.node() {
@@ -183,7 +184,7 @@ pub(super) fn ban(call: &mut Call) -> Result<Said, Answer> {
     Ok(said)
 }
 
-/// `--move`.
+/// Runs `--move`.
 pub(super) fn prefer(call: &mut Call) -> Result<Said, Answer> {
     let Some(node) = call.node().map(str::to_owned) else { return ban(call) };
     let mut scene = scene(call)?;
@@ -220,7 +221,7 @@ pub(super) fn prefer(call: &mut Call) -> Result<Said, Answer> {
         said.text
             .extend(until.iter().map(|at| format!("Migration will take effect until: {at}\n")));
     }
-    // with --force the place it comes from is barred as well
+    // With `--force`, also ban the resource from its current node.
     if let [from] = scene.active.as_slice()
         && force
         && *from != node
@@ -235,7 +236,7 @@ pub(super) fn prefer(call: &mut Call) -> Result<Said, Answer> {
     Ok(said)
 }
 
-/// Returns the constraints that these commands made for a resource: for one node, or all.
+/// Returns the ids of a resource's `cli-prefer` and `cli-ban` constraints, for one node or for all.
 fn own_constraints(
     document: &Element,
     resource: &str,
@@ -277,7 +278,7 @@ fn remove(call: &mut Call, id: &str) -> Result<(), Answer> {
     })
 }
 
-/// `--clear`.
+/// Runs `--clear`.
 pub(super) fn clear(call: &mut Call) -> Result<Said, Answer> {
     if call.options.has("expired") && !call.options.has("resource") {
         return clear_expired(call);
@@ -301,7 +302,7 @@ pub(super) fn clear(call: &mut Call) -> Result<Said, Answer> {
     take_away(call, ids)
 }
 
-/// Takes away what has expired, whatever resource it is about.
+/// Removes the expired `cli-` constraints of all resources.
 fn clear_expired(call: &mut Call) -> Result<Said, Answer> {
     let document = call.document()?;
     let now = status::clock::now();

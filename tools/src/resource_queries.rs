@@ -1,4 +1,4 @@
-//! Questions of `crm_resource`: which resources there are, where they run and why not.
+//! The `crm_resource` queries that list resources, locate them and explain why they are stopped.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -15,14 +15,14 @@ use super::answer::Answer;
 use super::frame::with_text;
 use super::resource_call::{Call, Said, fail, find};
 
-/// Where an instance of a resource is.
+/// A node on which a resource is active.
 pub(super) struct Place<'a> {
     pub(super) node: &'a str,
     pub(super) promoted: bool,
 }
 
-/// Returns where a resource, or one of its instances, is active; the instance that was made last
-/// comes first, as scripts know it.
+/// Returns the nodes on which a resource or its instances are active. The last instance comes
+/// first, as scripts expect.
 pub(super) fn places<'a>(status: &'a Status, id: &str) -> Vec<Place<'a>> {
     let mut found: Vec<Place<'_>> = Vec::new();
     for primitive in meant(&status.resources, id).into_iter().flat_map(primitives) {
@@ -37,14 +37,14 @@ pub(super) fn places<'a>(status: &'a Status, id: &str) -> Vec<Place<'a>> {
     found
 }
 
-/// Returns what is called so: a resource, or all instances of one.
+/// Returns the resource with the given id, or all its instances.
 pub(super) fn meant<'a>(all: &'a [ResourceStatus], id: &str) -> Vec<&'a ResourceStatus> {
-    // instances of a group have numbers in their names, too
+    // The instances of a cloned group also have numbered ids.
     let is_group =
         |one: &ResourceStatus| one.kind == ResourceKind::Group && one.configured_id() == id;
     let mut found = Vec::new();
     for resource in all {
-        // a replica bears the name of its connection, which is one of its parts
+        // Skip a bundle replica itself, because it shares its name with its connection resource.
         let whole = !matches!(resource.kind, ResourceKind::Replica { .. });
         if whole && (resource.id == id || resource.name == id || is_group(resource)) {
             found.push(resource);
@@ -59,8 +59,7 @@ pub(super) fn meant<'a>(all: &'a [ResourceStatus], id: &str) -> Vec<&'a Resource
     found
 }
 
-/// Returns the primitives of a resource; of a clone, the last instance first; of a bundle, what
-/// runs in its containers where there is such, else the containers.
+/// Returns the primitives within a resource. A clone's instances are in reverse order.
 pub(super) fn primitives(resource: &ResourceStatus) -> Vec<&ResourceStatus> {
     let parts = || resource.children.iter();
     match resource.kind {
@@ -72,7 +71,7 @@ pub(super) fn primitives(resource: &ResourceStatus) -> Vec<&ResourceStatus> {
     }
 }
 
-/// `--locate`.
+/// Runs `--locate`.
 pub(super) fn locate(call: &mut Call) -> Result<Said, Answer> {
     let id = call.resource()?.to_owned();
     let document = call.document()?;
@@ -102,7 +101,7 @@ pub(super) fn locate(call: &mut Call) -> Result<Said, Answer> {
     Ok(said)
 }
 
-/// `--list`.
+/// Runs `--list`.
 pub(super) fn list(call: &mut Call) -> Result<Said, Answer> {
     let document = call.document()?;
     let seen = call.seen(&document)?;
@@ -119,7 +118,7 @@ pub(super) fn list(call: &mut Call) -> Result<Said, Answer> {
     Ok(Said { text, xml: vec![status_xml::resources(&seen.status, scope)], ..Said::default() })
 }
 
-/// Returns the names of all instances of primitives, as an established tool counts them.
+/// Returns the ids of all primitive instances, in Pacemaker's order.
 fn instance_names(all: &[ResourceStatus]) -> Vec<&str> {
     let mut names = Vec::new();
     for resource in all {
@@ -132,12 +131,13 @@ fn instance_names(all: &[ResourceStatus]) -> Vec<&str> {
     names
 }
 
-/// Returns the names of a bundle's parts: container, address and connection of each replica, then
-/// what runs inside.
+/// Returns the ids of a bundle's parts: each replica's container, address and connection, then the
+/// contained resources.
 fn bundle_names(bundle: &ResourceStatus) -> Vec<&str> {
     let (mut shells, mut inside) = (Vec::new(), Vec::new());
     for replica in &bundle.children {
-        // an address comes before what runs inside, a container and a connection after it
+        // The status lists the address before the container, so swap the two if there is an
+        // address.
         let (numbered, mut own): (Vec<&str>, Vec<&str>) =
             replica.children.iter().map(|part| part.id.as_str()).partition(|id| id.contains(':'));
         if own.len() == 3 {
@@ -150,7 +150,7 @@ fn bundle_names(bundle: &ResourceStatus) -> Vec<&str> {
     shells
 }
 
-/// `--list-raw`.
+/// Runs `--list-raw`.
 pub(super) fn names(call: &mut Call) -> Result<Said, Answer> {
     let document = call.document()?;
     let seen = call.seen(&document)?;
@@ -166,7 +166,7 @@ pub(super) fn names(call: &mut Call) -> Result<Said, Answer> {
     Ok(Said { text, xml: vec![xml], ..Said::default() })
 }
 
-/// `--query-xml` and `--query-xml-raw`; with `is_expanded`, a template's content is in it.
+/// Runs `--query-xml`, which expands templates, or `--query-xml-raw` if `is_expanded` is `false`.
 pub(super) fn xml(call: &mut Call, is_expanded: bool) -> Result<Said, Answer> {
     let document = call.document()?;
     let element = call.element(&document)?;
@@ -176,16 +176,16 @@ pub(super) fn xml(call: &mut Call, is_expanded: bool) -> Result<Said, Answer> {
     let mut text = String::new();
     let mut parts = Vec::new();
     let found = meant(&seen.status.resources, &id);
-    // of several instances, the first one speaks for all
+    // Show only the first instance, which is last in the list.
     if let Some(resource) = found.last() {
-        // members and instances that have no name of their own are only told of where they run
+        // For groups and anonymous clones, list only the active members.
         let active_only = matches!(
             resource.kind,
             ResourceKind::Group | ResourceKind::Clone { unique: false, .. }
         );
         let scope = Scope { active_only, ..Scope::default() };
         let lines = status::status_text::resource_lines(resource, &seen.status, scope);
-        // what a collective is called is in its XML
+        // Skip the heading of a collective resource, because the XML already shows its name.
         let own = usize::from(resource.kind != ResourceKind::Primitive);
         for line in lines.iter().skip(own) {
             let line = line.trim_start();
@@ -202,13 +202,14 @@ pub(super) fn xml(call: &mut Call, is_expanded: bool) -> Result<Said, Answer> {
     Ok(Said { text, xml: vec![xml], ..Said::default() })
 }
 
-/// Finds a resource in the XML of the state, without what it lies in; of an instance, one of them.
+/// Searches the status XML recursively for the resource `id`. If there are several instances,
+/// returns the first.
 fn inside<'a>(all: &'a Element, id: &str) -> Option<&'a Element> {
     let own = all.children().find(|one| one.id() == Some(id));
     own.or_else(|| all.children().find_map(|one| inside(one, id)))
 }
 
-/// `--why`.
+/// Runs `--why`.
 pub(super) fn why(call: &mut Call) -> Result<Said, Answer> {
     let document = call.document()?;
     let status = call.seen(&document)?.status;
@@ -281,7 +282,7 @@ pub(super) fn why(call: &mut Call) -> Result<Said, Answer> {
     Ok(Said { text, xml: vec![reason], ..Said::default() })
 }
 
-/// Returns the primitives of a resource, in the order of the document.
+/// Returns the primitives within a resource, in CIB order.
 fn instances(resource: &ResourceStatus) -> Vec<&ResourceStatus> {
     match resource.kind {
         ResourceKind::Primitive => vec![resource],
@@ -289,8 +290,9 @@ fn instances(resource: &ResourceStatus) -> Vec<&ResourceStatus> {
     }
 }
 
-/// Says whether a resource runs, and what the configuration says about that; the XML names the resource of the
-/// top that it is in.
+/// Appends a resource's running state and its configuration-related causes to `text`.
+///
+/// Returns a `check` element that names the resource's outermost parent.
 fn explained(
     document: &Element,
     id: &str,
@@ -314,7 +316,7 @@ fn explained(
     check
 }
 
-/// What the configuration says that keeps a resource from being what it could be.
+/// A configuration setting that keeps a resource stopped, unpromoted or unmanaged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Cause {
     RemainsStopped,
@@ -346,7 +348,8 @@ impl Cause {
     }
 }
 
-/// Returns what keeps a resource from being what it could be, and the resource that it is said of.
+/// Returns the settings that restrict a resource, each with the id of the resource or parent that
+/// has the setting.
 fn causes(document: &Element, id: &str) -> Vec<(String, Cause)> {
     let mut causes = Vec::new();
     let mut current = find(document, id);

@@ -1,4 +1,5 @@
-//! `crm_resource --constraints` and `--stack`: where a resource may run and with what.
+//! `crm_resource --constraints` and `--stack`: show a resource's location and colocation
+//! constraints.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -9,7 +10,7 @@ use pengine::status::Place;
 use super::answer::Answer;
 use super::resource_call::{Call, Said};
 
-/// Shows constraints; `recursive` follows chains of colocations.
+/// Shows a resource's constraints. If `recursive` is `true`, follows chains of colocations.
 pub(super) fn constraints(call: &mut Call, recursive: bool) -> Result<Said, Answer> {
     let recursive = recursive || call.options.has("recursive");
     let document = call.document()?;
@@ -32,7 +33,7 @@ pub(super) fn constraints(call: &mut Call, recursive: bool) -> Result<Said, Answ
     Ok(Said { text: walk.text, xml: vec![walk.xml], ..Said::default() })
 }
 
-/// Returns the resources that are to be where this one is.
+/// Returns the resources that are colocated with the resource `id`.
 pub(super) fn dependents(document: &Element, id: &str) -> Vec<String> {
     let constraints = document.at(&["configuration", "constraints"]).into_iter();
     constraints
@@ -42,25 +43,25 @@ pub(super) fn dependents(document: &Element, id: &str) -> Vec<String> {
         .collect()
 }
 
-/// Which side of a colocation is looked for.
+/// The role that the queried resource has in a colocation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Side {
-    /// What follows the resource.
+    /// The queried resource is the `with-rsc`, which other resources follow.
     With,
-    /// What the resource follows.
+    /// The queried resource is the `rsc`, which follows other resources.
     Dependent,
 }
 
 struct Walk<'a> {
     document: &'a Element,
-    /// What the location constraints say now.
+    /// The location constraints, evaluated at the current time.
     places: Vec<Place>,
     recursive: bool,
     text: String,
     xml: Element,
 }
 
-/// A colocation of two resources.
+/// A colocation constraint and the resource at its other end.
 struct Pair<'a> {
     other: &'a str,
     element: &'a Element,
@@ -124,7 +125,7 @@ impl<'a> Walk<'a> {
         for Pair { other, element } in pairs {
             let name = element.id().unwrap_or_default();
             let score = element.get("score").unwrap_or("INFINITY");
-            // what can only be with something started says no more than others do
+            // Omit the role `Started`, because it is the default.
             let with_role = element.get("with-rsc-role").filter(|role| *role != "Started");
             let word = if side == Side::With { "needs" } else { "with" };
             let role = with_role.map(|role| format!(", {word} role={role}")).unwrap_or_default();

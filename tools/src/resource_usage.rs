@@ -1,4 +1,4 @@
-//! How `crm_resource` is used.
+//! The help text of `crm_resource`.
 
 /// The text of `--help`.
 pub(super) const USAGE: &str = "\

@@ -1,4 +1,4 @@
-//! What `crm_simulate` is asked to pretend before it plans.
+//! The events that `crm_simulate` injects into the CIB before scheduling.
 
 use cib::Element;
 use model::ExitCode;
@@ -7,7 +7,7 @@ use super::crm_simulate::Failure;
 use super::options::Options;
 use crmd::simulation::{self, Known, Spec, Step};
 
-/// Something that was changed before planning.
+/// A change injected before scheduling.
 #[derive(Debug)]
 pub(crate) enum Event {
     Quorum(String),
@@ -18,7 +18,7 @@ pub(crate) enum Event {
     Attribute(Step),
 }
 
-/// What becomes of a node.
+/// An injected change of a node's state.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum NodeChange {
     Up,
@@ -26,7 +26,7 @@ pub(crate) enum NodeChange {
     Lost,
 }
 
-/// What becomes of a ticket.
+/// An injected change of a ticket's state.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum TicketChange {
     Granted,
@@ -36,7 +36,7 @@ pub(crate) enum TicketChange {
 }
 
 impl Event {
-    /// The line that tells of it.
+    /// Returns the output line that describes the event.
     pub(crate) fn text(&self) -> String {
         let told = match self {
             Self::Quorum(value) => format!("Setting quorum: {value}"),
@@ -59,7 +59,7 @@ impl Event {
     }
 }
 
-/// Returns `<modifications>`.
+/// Returns the `<modifications>` element for the events.
 pub(crate) fn xml(events: &[Event]) -> Element {
     let mut all = Element::new("modifications");
     for event in events {
@@ -94,7 +94,7 @@ pub(crate) fn xml(events: &[Event]) -> Element {
     all
 }
 
-/// Reads all specifications of operations that an option gives.
+/// Parses all operation specifications given with the option `name`.
 pub(crate) fn specs(options: &Options, name: &'static str) -> Result<Vec<Spec>, Failure> {
     options
         .values(name)
@@ -102,8 +102,9 @@ pub(crate) fn specs(options: &Options, name: &'static str) -> Result<Vec<Spec>, 
         .collect()
 }
 
-/// Changes the document as the options for events say; tells what was done, and adds to `err` what
-/// could not be. `known` says how resources are called.
+/// Applies the event options to the CIB and returns the injected events.
+///
+/// Non-fatal errors are appended to `err`. `known` is used to resolve resource names.
 pub(crate) fn inject(
     document: &mut Element,
     options: &Options,
@@ -148,14 +149,14 @@ pub(crate) fn inject(
         done.push(Event::Operation(text));
         match simulation::inject(document, &spec, known) {
             Ok(steps) => done.extend(steps.into_iter().map(Event::Attribute)),
-            // the others may still tell something
+            // Continue, because the remaining operations may still be useful.
             Err(error) => err.push_str(&format!("{error}\n")),
         }
     }
     Ok(done)
 }
 
-/// Sets the property that tells of a watchdog.
+/// Sets the `have-watchdog` cluster property.
 fn set_watchdog(document: &mut Element, value: &str) {
     let config = document.child_or_insert("configuration").child_or_insert("crm_config");
     let is_it = |pair: &Element| pair.get("name") == Some("have-watchdog");
@@ -175,8 +176,8 @@ fn set_watchdog(document: &mut Element, value: &str) {
     );
 }
 
-/// Tells whether a node goes by a name: one of the nodes that are configured or have been seen, or what a
-/// resource connects to.
+/// Returns `true` if `name` is a configured node, a node in the status section, or a remote or
+/// guest node.
 fn is_node(document: &Element, name: &str) -> bool {
     let goes_by_it = |entries: Option<&Element>| {
         let mut entries = entries.into_iter().flat_map(Element::children);
@@ -201,7 +202,7 @@ fn change_node(document: &mut Element, name: &str, change: NodeChange) -> Result
     let known = nodes.children().find(|node| node.get("uname") == Some(name));
     let id = known.and_then(Element::id).map(str::to_owned);
     if id.is_none() {
-        // a node may come that was never there, but not go
+        // An unknown node can be brought up, but not taken down.
         if !matches!(change, NodeChange::Up) {
             return Err((ExitCode::NoSuch, format!("there is no node `{name}`")));
         }

@@ -1,17 +1,18 @@
-//! Refuses a simulation that cannot fit into memory, before the process is aborted or killed for it.
+//! Rejects a simulation that would not fit in memory, before the process aborts or is killed.
 
 use cib::Element;
 use rustix::process::{Resource, getrlimit};
 
-/// Measured memory use in bytes: of a resource, of a planned probe, and of an executed one.
+/// The measured memory use in bytes per resource, per planned probe and per executed probe.
 const RESOURCE_BYTES: u64 = 3_600;
 const PLANNED_BYTES: u64 = 300;
 const EXECUTED_BYTES: u64 = 5_500;
 
-/// Below this estimate the limits are not read.
+/// The estimate below which the memory limits are not checked.
 const SMALL_BYTES: u64 = 16 << 20;
 
-/// Checks that there is memory to plan a document and, if `executes` is set, to execute the plan.
+/// Checks that there is enough memory to schedule a CIB and, if `executes` is `true`, to simulate
+/// the plan.
 pub(crate) fn check(document: &Element, executes: bool) -> Result<(), String> {
     let section = document.at(&["configuration", "resources"]);
     let elements = section.into_iter().flat_map(Element::descendants);
@@ -60,7 +61,7 @@ fn host_bytes() -> Option<u64> {
     Some(read_size("/proc/meminfo", "MemTotal:")? + read_size("/proc/meminfo", "SwapTotal:")?)
 }
 
-/// Reads a field that a file of `/proc` gives in kilobytes, and returns bytes.
+/// Reads a size field in kilobytes from a `/proc` file and returns it in bytes.
 fn read_size(path: &str, field: &str) -> Option<u64> {
     let text = std::fs::read_to_string(path).ok()?;
     let value = text.lines().find_map(|line| line.strip_prefix(field))?;

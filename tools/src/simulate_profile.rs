@@ -1,4 +1,4 @@
-//! `crm_simulate --profile`: how long it takes to plan each document of a directory.
+//! `crm_simulate --profile`: measures the scheduling time of each CIB in a directory.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -11,14 +11,14 @@ use super::crm_simulate::{Failure, local, usable};
 use super::options::Options;
 use client::cib_source;
 
-/// How long a file took.
+/// The total scheduling time for one file.
 #[derive(Debug)]
 pub(crate) struct Timing {
     file: String,
     took: Duration,
 }
 
-/// Plans every document of a directory, each as often as `--repeat` says.
+/// Schedules each CIB in a directory `--repeat` times and returns the timings.
 pub(crate) fn timings(
     directory: &str,
     options: &Options,
@@ -36,7 +36,7 @@ pub(crate) fn timings(
     for path in documents(directory)? {
         let read = cib_source::read(&path).map_err(|error| (error.code(), error.chain()))?;
         let document = usable(read, &path.to_string_lossy())?;
-        // what is kept of a plan would be kept of all
+        // Clear `is_last`, or the memory of every run would be leaked.
         let scheduler = local(pengine::Options { is_last: false, ..scheduler.clone() }, &document);
         let started = Instant::now();
         for _ in 0..u32::max(times, 1) {
@@ -49,7 +49,7 @@ pub(crate) fn timings(
     Ok(timings)
 }
 
-/// The documents of a directory, the last by name first.
+/// Returns the XML files in a directory, in reverse name order.
 fn documents(directory: &str) -> Result<Vec<PathBuf>, Failure> {
     let entries = std::fs::read_dir(directory)
         .map_err(|error| (ExitCode::NoInput, format!("failed to read `{directory}`: {error}")))?;
@@ -64,7 +64,7 @@ fn documents(directory: &str) -> Result<Vec<PathBuf>, Failure> {
     Ok(paths)
 }
 
-/// Tells them to people.
+/// Formats the timings as text.
 pub(crate) fn text(timings: &[Timing]) -> String {
     let line = |timing: &Timing| {
         format!("  * Testing {} ... {:.2} secs\n", timing.file, timing.took.as_secs_f64())
@@ -73,7 +73,7 @@ pub(crate) fn text(timings: &[Timing]) -> String {
     format!("Timings:\n{lines}")
 }
 
-/// Returns `<timings>`.
+/// Returns the `<timings>` element.
 pub(crate) fn xml(timings: &[Timing]) -> Element {
     let one = |timing: &Timing| {
         Element::new("timing")

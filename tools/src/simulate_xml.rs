@@ -1,4 +1,4 @@
-//! What `crm_simulate` tells, as XML, in the vocabulary of Pacemaker's.
+//! The XML output of `crm_simulate`, in Pacemaker's schema.
 
 use cib::Element;
 use pengine::PlannedAction;
@@ -11,7 +11,7 @@ use status::status_xml;
 use super::frame;
 use crmd::simulation::Step;
 
-/// Returns the state of the cluster under the given name.
+/// Returns the cluster status as an element called `name`.
 pub(crate) fn status(
     name: &str,
     cib: &Element,
@@ -35,7 +35,7 @@ pub(crate) fn status(
     all
 }
 
-/// Returns scores and capacities, as far as they were asked for, in the order they came up.
+/// Converts the score and utilization lines to XML, keeping their order.
 pub(crate) fn scores(lines: &[&str], scores: bool, utilization: bool) -> Element {
     let all = Element::new(match (scores, utilization) {
         (true, true) => "allocations_utilizations",
@@ -46,7 +46,7 @@ pub(crate) fn scores(lines: &[&str], scores: bool, utilization: bool) -> Element
     told.fold(all, Element::with_child)
 }
 
-/// A line of the scores listing: `STEP: RESOURCE allocation score on NODE: SCORE`, or
+/// Parses a score line: `STEP: RESOURCE allocation score on NODE: SCORE` or
 /// `RESOURCE promotion score on NODE: SCORE`.
 fn score(line: &str) -> Option<Element> {
     if let Some((id, rest)) = line.split_once(" promotion score ") {
@@ -69,7 +69,7 @@ fn score(line: &str) -> Option<Element> {
     )
 }
 
-/// A line of the capacity listing: `WHEN: NODE capacity: NAME=VALUE …`, or
+/// Parses a utilization line: `WHEN: NODE capacity: NAME=VALUE …` or
 /// `STEP: RESOURCE utilization on NODE: NAME=VALUE …`.
 fn capacity(line: &str) -> Option<Element> {
     let (when, rest) = line.split_once(": ")?;
@@ -89,7 +89,7 @@ fn capacity(line: &str) -> Option<Element> {
     Some(element)
 }
 
-/// Returns `<actions>`: the transition summary.
+/// Returns the `<actions>` element with the transition summary.
 pub(crate) fn actions(planned: &[PlannedAction]) -> Element {
     planned.iter().fold(Element::new("actions"), |all, action| all.with_child(self::action(action)))
 }
@@ -134,13 +134,13 @@ fn action(planned: &PlannedAction) -> Element {
     optional(element, &[("reason", reason), ("blocked", blocked)])
 }
 
-/// Returns `<transition>`: what was done on paper.
+/// Returns the `<transition>` element with the simulated steps.
 pub(crate) fn transition(steps: &[Step]) -> Element {
     let told = steps.iter().filter(|step| !matches!(step, Step::Pretended { .. }));
     told.fold(Element::new("transition"), |all, step| all.with_child(self::step(step)))
 }
 
-/// Returns one step.
+/// Converts one simulated step to XML.
 pub(crate) fn step(step: &Step) -> Element {
     match step {
         Step::Operation { resource, task, interval_ms, node } => {

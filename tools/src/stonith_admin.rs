@@ -1,4 +1,4 @@
-//! `stonith_admin`: fence agents, devices, fencing and its history.
+//! `stonith_admin`: fences nodes and queries fence agents, devices and the fencing history.
 
 use std::fmt::Write as _;
 use std::future::Future;
@@ -84,7 +84,7 @@ const COMMANDS: [&str; 17] = [
     "confirm",
 ];
 
-/// Runs the tool.
+/// Runs `stonith_admin`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
@@ -93,7 +93,7 @@ fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
     Answer::fail(code, format!("{TOOL}: {text}"))
 }
 
-/// An answer in both forms.
+/// A command's output, as text and as XML.
 struct Said {
     text: String,
     xml: Vec<Element>,
@@ -139,7 +139,7 @@ fn asked(options: &Options) -> Result<Said, Answer> {
     }
 }
 
-/// Returns a time that an option gives.
+/// Parses the value of a duration option into milliseconds.
 fn time(options: &Options, option: &str) -> Result<Option<u64>, Answer> {
     let Some(text) = options.value(option) else { return Ok(None) };
     match frame::milliseconds(text) {
@@ -151,7 +151,7 @@ fn time(options: &Options, option: &str) -> Result<Option<u64>, Answer> {
 }
 
 fn fence(options: &Options, option: &str, action: &str) -> Result<Said, Answer> {
-    // by -1 the delays of the devices themselves are meant, too
+    // A delay of -1 also disables the devices' own delays.
     let without_delay = options.value("delay").is_some_and(|text| text.trim() == "-1");
     let delay_ms = if without_delay { None } else { Some(time(options, "delay")?.unwrap_or(0)) };
     let target = options.value(option).unwrap_or_default().to_owned();
@@ -177,7 +177,7 @@ fn act(kind: Kind) -> Result<Said, Answer> {
     }
 }
 
-/// Shows fencings of a node, or of all (`*`).
+/// Shows or clears the fencing history of one node, or of all nodes (`*`).
 fn history(options: &Options) -> Result<Said, Answer> {
     let node = options.value("history").filter(|name| !matches!(*name, "" | "*"));
     if options.has("cleanup") {
@@ -232,7 +232,7 @@ fn last(node: &str) -> Result<Said, Answer> {
     Ok(Said { text, xml: vec![xml] })
 }
 
-/// Runs a question to a device.
+/// Runs a future to completion on a new single-threaded runtime.
 fn wait<T>(question: impl Future<Output = T>) -> Result<T, Answer> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.map(|runtime| runtime.block_on(question)).map_err(|error| fail(ExitCode::OsErr, error))
@@ -243,7 +243,7 @@ fn secrets() -> Secrets {
     Secrets::below(paths.secrets_dir())
 }
 
-/// Returns the devices with the parameters that their rules give on this node.
+/// Returns the configured fence devices, with their rules evaluated for the local node.
 fn configured() -> Result<Vec<FenceDevice>, Answer> {
     let document = CibSource::open().and_then(|mut source| source.query()).map_err(|error| {
         fail(error.code(), format!("Could not connect to fencer: {}", error.chain()))
@@ -293,7 +293,7 @@ fn targets(id: &str) -> Result<Said, Answer> {
     }
 }
 
-/// Asks a device whether it is there.
+/// Runs a fence device's monitor action.
 fn query(id: &str) -> Result<Said, Answer> {
     let device = device(id)?;
     match wait(agent::monitor(&device, &secrets()))? {
@@ -318,7 +318,7 @@ fn listed(list: &str, what: &str, names: &[String]) -> Said {
     Said { text, xml: vec![element] }
 }
 
-/// Returns the devices that are configured.
+/// Returns the ids of the configured fence devices.
 fn devices() -> Result<Vec<String>, Answer> {
     let document = CibSource::open().and_then(|mut source| source.query()).map_err(|error| {
         fail(error.code(), format!("Could not connect to fencer: {}", error.chain()))

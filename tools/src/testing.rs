@@ -1,8 +1,8 @@
-//! A document that tests of `crm_resource` look at: one of each kind of resource, on three nodes.
+//! A sample CIB for the tools' tests, with three nodes and one resource of each kind.
 
 use cib::Element;
 
-/// Makes it.
+/// Builds the sample CIB.
 pub(crate) fn document() -> Element {
     let operation = |resource: &str, name: &str, rc: u8, call: u8| {
         format!(

@@ -1,4 +1,4 @@
-//! Reaching a daemon on this host over its unix socket.
+//! Connects to local daemons over their Unix sockets.
 
 use std::path::Path;
 use std::time::Duration;
@@ -7,24 +7,27 @@ use tonic::transport::{Channel, Endpoint};
 
 use crate::tools::cluster_client::ClusterClient;
 
-/// Documents of 10 MB must pass, with their status as much again, and room to spare.
+/// The maximum message size. It leaves ample room for a 10 MB configuration with a status section
+/// of the same size.
 pub const MESSAGE_MAX: usize = 256 << 20;
 
-/// Connecting to a socket on this host takes microseconds; a daemon that does not accept for
-/// this long hangs.
+/// The connection timeout. A local connection takes microseconds, so a daemon that exceeds this is
+/// hung.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How much may be on its way before it is read. HTTP/2's own 64 KiB would have both sides take
-/// turns for every piece of a document, each waiting for the processor in between.
+/// The HTTP/2 flow-control window. The default of 64 KiB would force a context switch for every
+/// chunk of a CIB.
 const WINDOW: u32 = 64 << 20;
 
-/// In pieces of this size; HTTP/2's own 16 KiB is a hundred of them for a large document.
+/// The maximum HTTP/2 frame size. The default of 16 KiB would split a large CIB into about a
+/// hundred frames.
 const FRAME: u32 = 1 << 20;
 
-/// During a call, a tool pings the node daemon at this interval. A call may take long, but a ping may not.
+/// The interval at which a tool pings the node daemon during a call, to distinguish a slow call
+/// from a hung daemon.
 const PING_INTERVAL: Duration = Duration::from_secs(5);
 
-/// A node daemon that does not respond to a ping for this long hangs, and the call fails.
+/// The time after which an unanswered ping fails the call.
 const PING_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn endpoint(socket: &Path) -> Result<Endpoint, tonic::transport::Error> {
@@ -35,18 +38,18 @@ fn endpoint(socket: &Path) -> Result<Endpoint, tonic::transport::Error> {
         .max_frame_size(FRAME))
 }
 
-/// Connects to a unix socket.
+/// Connects to a Unix socket.
 ///
 /// # Errors
-/// Nobody listens there, or not within five seconds.
+/// Returns an error if no process is listening or the connection takes more than five seconds.
 pub async fn connect(socket: &Path) -> Result<Channel, tonic::transport::Error> {
     endpoint(socket)?.connect().await
 }
 
-/// Connects to the node daemon of this host.
+/// Connects to the local node daemon.
 ///
 /// # Errors
-/// The cluster does not run on this host, or its node daemon does not answer.
+/// Returns an error if the node daemon is not running or does not respond.
 pub async fn cluster(socket: &Path) -> Result<ClusterClient<Channel>, tonic::transport::Error> {
     let endpoint =
         endpoint(socket)?.http2_keep_alive_interval(PING_INTERVAL).keep_alive_timeout(PING_TIMEOUT);

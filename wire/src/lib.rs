@@ -1,6 +1,6 @@
-//! The .proto files' generated code: the only thing that knows the wire.
+//! The code generated from the `.proto` files, which defines the wire format.
 //!
-//! Domain types have twins here and conversions in a `wire.rs` of the room that owns them.
+//! Each crate converts between its domain types and these messages in its own `wire.rs`.
 
 pub mod client;
 
@@ -24,14 +24,14 @@ macro_rules! generated {
 }
 
 generated! {
-    /// Between a node daemon and its node's executor (`proto/hands.proto`).
+    /// The protocol between a node daemon and its executor (`proto/hands.proto`).
     hands, "generated/systole.hands.rs"
 }
 generated! {
-    /// Between two node daemons (`proto/peer.proto`).
+    /// The protocol between node daemons (`proto/peer.proto`).
     peer, "generated/systole.peer.rs"
 }
 generated! {
-    /// Between tools and the node daemon (`proto/tools.proto`).
+    /// The protocol between tools and the node daemon (`proto/tools.proto`).
     tools, "generated/systole.tools.rs"
 }

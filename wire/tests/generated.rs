@@ -1,4 +1,5 @@
-//! The committed generated code is what the .proto files say. `BLESS=1 cargo test -p wire` renews it.
+//! Checks that the committed generated code matches the `.proto` files.
+//! `BLESS=1 cargo test -p wire` regenerates it.
 
 use std::fs;
 use std::path::Path;

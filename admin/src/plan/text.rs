@@ -1,12 +1,12 @@
-//! Plans as text.
+//! Formats the output of `--plan` as text.
 
 use pcs::plan::{Consequence, ElementChange, Fate, Stage};
 use pcs::plan_time::Timing;
 
-/// More changes of the configuration than these are counted, not listed.
+/// The maximum number of configuration changes that are listed. The rest are only counted.
 const CHANGES_MAX: usize = 20;
 
-/// Writes a plan, a line each.
+/// Formats a plan as lines of text.
 pub fn lines(stages: &[Stage]) -> Vec<String> {
     if stages.is_empty() {
         return vec!["Nothing to do: the configuration is as asked already".to_owned()];
@@ -51,7 +51,7 @@ fn of(stage: &Stage) -> Vec<String> {
     lines
 }
 
-/// Writes changes of the configuration.
+/// Formats configuration changes, one per line.
 pub fn configuration(changes: &[ElementChange]) -> Vec<String> {
     let mut lines: Vec<String> = changes
         .iter()
@@ -108,7 +108,7 @@ fn time(timing: &Timing) -> String {
     }
 }
 
-/// Writes a time for people: `340 ms`, `2.4 s`, `1 min 20 s`.
+/// Formats a duration, such as `340 ms`, `2.4 s` or `1 min 20 s`.
 fn seconds(ms: u64) -> String {
     match ms {
         0..1_000 => format!("{ms} ms"),

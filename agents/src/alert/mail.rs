@@ -1,4 +1,5 @@
-//! `systole:mail`: a mail for each event. The recipient is an address, or a list of addresses.
+//! The `systole:mail` alert, which sends a mail for each event. The recipient is an address or a
+//! list of addresses.
 
 use std::time::{Duration, SystemTime};
 
@@ -13,7 +14,7 @@ use model::mail::{MailAddress, SMTP_SECURITY, is_domain};
 
 use super::Alert;
 
-/// The alert itself has 30 seconds.
+/// The SMTP timeout. It is shorter than the alert's own timeout of 30 seconds.
 const SMTP_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(super) fn send(alert: &Alert) -> Result<(), String> {
@@ -23,7 +24,8 @@ pub(super) fn send(alert: &Alert) -> Result<(), String> {
     let (host, port) = server(alert)?;
     let text = message.formatted();
     let mut errors = Vec::new();
-    // One delivery for each address: lettre gives up the whole mail if the server refuses one recipient.
+    // Send to each address separately, because lettre aborts the whole mail if the server rejects
+    // one recipient.
     for recipient in message.envelope().to() {
         let envelope = Envelope::new(message.envelope().from().cloned(), vec![recipient.clone()])
             .map_err(|error| error.to_string())?;
@@ -56,7 +58,7 @@ fn transport(alert: &Alert, local: &LocalHost) -> Result<SmtpTransport, String> 
         .hello_name(ClientId::Domain(hello.to_owned()));
     let user = alert.option("smtp_user");
     let parameters = || TlsParameters::new(host.to_owned()).map_err(|error| error.to_string());
-    // A password is sent in the clear only on request.
+    // Send a password unencrypted only if the user explicitly configures that.
     let default = if user.is_some() { "starttls" } else { "none" };
     transport = match alert.option("smtp_security").unwrap_or(default) {
         "none" => transport,
@@ -76,7 +78,8 @@ fn transport(alert: &Alert, local: &LocalHost) -> Result<SmtpTransport, String> 
 /// The names of this host.
 struct LocalHost {
     name: String,
-    /// The name with its domain, if `/etc/hosts` has one. Strict servers refuse a greeting without a domain.
+    /// The fully qualified name, if `/etc/hosts` has one. Strict servers reject an SMTP greeting
+    /// without a domain.
     full_name: String,
 }
 
@@ -96,7 +99,7 @@ impl LocalHost {
         Self { name, full_name }
     }
 
-    /// Completes an address without a domain with the name of this host.
+    /// Converts an address to a mailbox. If the address has no domain, this host's name is used.
     fn mailbox(&self, address: MailAddress) -> Result<Mailbox, String> {
         let (user, domain) = (&address.user, address.domain.as_ref().unwrap_or(&self.full_name));
         let complete = Address::new(user, domain)
@@ -113,7 +116,7 @@ fn server(alert: &Alert) -> Result<(&str, u16), String> {
         _ => 25,
     };
     match text.rsplit_once(':') {
-        // an IPv6 address without a port
+        // This is an IPv6 address without a port.
         Some((host, _)) if host.contains(':') && !host.ends_with(']') => {
             Ok((text.trim_start_matches('[').trim_end_matches(']'), usual))
         }
@@ -146,7 +149,8 @@ fn message(alert: &Alert, local: &LocalHost) -> Result<Message, String> {
     let from = local.mailbox(from)?;
     let to: Mailboxes =
         recipients.into_iter().map(|to| local.mailbox(to)).collect::<Result<_, _>>()?;
-    // lettre would parse the To header again, and lose recipients at an address like j@[10.0.0.1].
+    // Set the envelope explicitly. Otherwise lettre parses the To header again and loses recipients
+    // such as `j@[10.0.0.1]`.
     let addresses = to.iter().map(|mailbox| mailbox.email.clone()).collect();
     let envelope =
         Envelope::new(Some(from.email.clone()), addresses).map_err(|error| error.to_string())?;
@@ -169,7 +173,7 @@ mod tests {
     use super::super::tests::failed_monitor;
     use super::*;
 
-    /// Takes one mail, as a server does, and returns it.
+    /// Acts as an SMTP server for one connection and returns the lines that the client sent.
     fn take_mail(listener: &TcpListener) -> String {
         let (mut stream, _) = listener.accept().unwrap();
         let mut lines = BufReader::new(stream.try_clone().unwrap()).lines();
@@ -224,7 +228,8 @@ mod tests {
         }
     }
 
-    /// Sends a mail to a server that takes this many connections. Returns the result and the dialogue.
+    /// Sends a mail to a test server that accepts `connections` connections. Returns the result and
+    /// the lines that the server received.
     fn deliver(connections: usize, options: &[(&str, &str)]) -> (Result<(), String>, String) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let server = listener.local_addr().unwrap().to_string();

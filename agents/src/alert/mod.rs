@@ -1,5 +1,7 @@
-//! Alerts that need no script: `systole:mail`, `systole:webhook` and `systole:file` as the path of an alert.
-//! They are told what an alert agent is told, by the variables `CRM_alert_…`.
+//! The built-in alert agents `systole:mail`, `systole:webhook` and `systole:file`.
+//!
+//! These names replace the script path of an alert. Like scripts, the agents read the `CRM_alert_*`
+//! environment variables.
 
 mod mail;
 mod webhook;
@@ -30,18 +32,18 @@ pub(crate) fn run(kind: &str) -> ExitCode {
     }
 }
 
-/// What happened, and the options of the alert.
+/// An event and the alert's options, both read from the environment.
 struct Alert {
     variables: BTreeMap<String, String>,
 }
 
 impl Alert {
-    /// An option that an administrator set.
+    /// Returns an alert option, or `None` if it is unset or empty.
     fn option(&self, name: &str) -> Option<&str> {
         self.variables.get(name).map(String::as_str).filter(|value| !value.is_empty())
     }
 
-    /// What the cluster tells.
+    /// Returns the event variable `CRM_alert_{name}`, or an empty string if it is unset.
     fn value(&self, name: &str) -> &str {
         self.option(&format!("CRM_alert_{name}")).unwrap_or_default()
     }
@@ -53,7 +55,7 @@ impl Alert {
         }
     }
 
-    /// Says in one sentence what happened.
+    /// Describes the event in one sentence.
     fn sentence(&self) -> String {
         let of = |name| self.value(name);
         match of("kind") {
@@ -94,7 +96,7 @@ mod tests {
         Alert { variables: told.collect() }
     }
 
-    /// A failed monitor, with more variables.
+    /// Returns the alert for a failed monitor, with the additional variables in `more`.
     pub(super) fn failed_monitor(more: &[(&str, &str)]) -> Alert {
         let told = [
             ("CRM_alert_kind", "resource"),

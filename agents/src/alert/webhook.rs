@@ -1,5 +1,7 @@
-//! `systole:webhook`: a request for each event. The recipient is a URL; the body is JSON whose
-//! `text` is the sentence that chat programs show.
+//! The `systole:webhook` alert, which sends an HTTP request for each event.
+//!
+//! The recipient is a URL. The body is JSON, and its `text` field is the summary that chat programs
+//! display.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +12,7 @@ use ureq::tls::{RootCerts, TlsConfig};
 
 use super::Alert;
 
-/// The alert itself has 30 seconds.
+/// The HTTP timeout. It is shorter than the alert's own timeout of 30 seconds.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(super) fn post(alert: &Alert) -> Result<(), String> {
@@ -22,7 +24,7 @@ pub(super) fn post(alert: &Alert) -> Result<(), String> {
     let agent: Agent = Agent::config_builder()
         .timeout_global(Some(REQUEST_TIMEOUT))
         .tls_config(tls)
-        // ureq would follow a redirect with a GET, without the event
+        // ureq would follow a redirect with a GET request, which drops the event.
         .max_redirects(0)
         .http_status_as_error(false)
         .build()
@@ -42,7 +44,8 @@ pub(super) fn post(alert: &Alert) -> Result<(), String> {
     }
 }
 
-/// Returns the host of an address; the rest may hold a password, or the key of a chat room.
+/// Returns the host of a URL for error messages. The rest of the URL may contain a password or
+/// token.
 fn host(url: &str) -> &str {
     let authority = url.split(['/', '?', '#']).nth(2).unwrap_or_default();
     authority.rsplit('@').next().unwrap_or_default()

@@ -1,4 +1,5 @@
-//! systemd's D-Bus interface: what `org.freedesktop.systemd1(5)` says, as far as agents need it.
+//! A client for the parts of systemd's D-Bus interface that agents need. See
+//! `org.freedesktop.systemd1(5)`.
 
 use std::future::Future;
 use std::time::Duration;
@@ -18,19 +19,19 @@ const MANAGER: &str = "org.freedesktop.systemd1.Manager";
 const UNIT: &str = "org.freedesktop.systemd1.Unit";
 const PROPERTIES: &str = "org.freedesktop.DBus.Properties";
 
-/// How long an answer to a question may take; systemd is busy for seconds while it reads its units.
+/// The timeout for a D-Bus query. systemd can be busy for seconds while it reloads its units.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// How long changes are waited for before the unit is looked at all the same: a signal can get lost when systemd
-/// starts itself anew.
+/// The longest wait for a signal before the unit is polled. Signals can be lost when systemd
+/// re-executes itself.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
-/// Why something was not done.
+/// An error from a request to systemd.
 #[derive(Debug)]
 pub(super) enum Trouble {
-    /// Nobody answered: worth another connection.
+    /// systemd did not respond. The caller should reconnect and retry.
     Gone(String),
-    /// That is systemd's answer.
+    /// The request failed, and a retry will not help.
     Refused(Failure),
 }
 
@@ -55,7 +56,7 @@ impl From<zbus::Error> for Trouble {
             }
             zbus::Error::FDO(error) => match *error {
                 Standard::AccessDenied(text) => (OcfCode::InsufficientPriv, text),
-                // a name that no unit can have
+                // The unit name is invalid.
                 Standard::InvalidArgs(text) => (OcfCode::NotInstalled, text),
                 Standard::Failed(text)
                 | Standard::FileNotFound(text)
@@ -72,7 +73,7 @@ impl From<zbus::Error> for Trouble {
     }
 }
 
-/// Waits for an answer that systemd gives at once when it is there.
+/// Waits for a response from systemd, for at most `REQUEST_TIMEOUT`.
 async fn soon<T>(answer: impl Future<Output = Result<T, zbus::Error>>) -> Result<T, Trouble> {
     match tokio::time::timeout(PATIENCE, answer).await {
         Ok(answer) => Ok(answer?),
@@ -80,26 +81,26 @@ async fn soon<T>(answer: impl Future<Output = Result<T, zbus::Error>>) -> Result
     }
 }
 
-/// A unit that systemd has looked for.
+/// A unit that systemd has tried to load.
 #[derive(Clone, Debug)]
 pub(super) struct Unit {
     path: OwnedObjectPath,
-    /// Its own name, where it was asked for by another one.
+    /// The unit's canonical name, even if it was loaded through an alias.
     id: String,
-    /// `loaded`, `not-found`, `masked`, `bad-setting` or `error`.
+    /// The load state: `loaded`, `not-found`, `masked`, `bad-setting` or `error`.
     pub(super) load_state: String,
 }
 
-/// What a unit does at one moment.
+/// A snapshot of a unit's state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct State {
-    /// `active`, `reloading`, `inactive`, `failed`, `activating`, `deactivating` …
+    /// The `ActiveState` property, such as `active`, `inactive`, `failed` or `activating`.
     pub(super) active: String,
     has_job: bool,
 }
 
 impl State {
-    /// Tells whether the unit runs.
+    /// Returns `true` if the unit is running.
     pub(super) fn is_active(&self) -> bool {
         matches!(self.active.as_str(), "active" | "reloading" | "refreshing")
     }
@@ -108,17 +109,18 @@ impl State {
         matches!(self.active.as_str(), "activating" | "deactivating")
     }
 
-    /// Tells whether the unit does not run, and nothing is about to start it.
+    /// Returns `true` if the unit is not running and has no pending job.
     pub(super) fn is_stopped(&self) -> bool {
         self.is_at_rest() && matches!(self.active.as_str(), "inactive" | "failed")
     }
 
-    /// Tells whether systemd has nothing left to do about the unit.
+    /// Returns `true` if the unit has no pending job and is neither starting nor stopping.
     pub(super) fn is_at_rest(&self) -> bool {
         !self.has_job && !self.is_passing()
     }
 
-    /// Tells whether it can be said if the unit runs. One that is being restarted is inactive in between.
+    /// Returns `true` if the state shows reliably whether the unit is running. A restarting unit is
+    /// briefly inactive, which is not conclusive.
     pub(super) fn is_clear(&self) -> bool {
         self.is_active() || self.is_at_rest()
     }
@@ -131,7 +133,7 @@ pub(super) struct Manager {
 }
 
 impl Manager {
-    /// Connects, and asks for the signals that tell of changes.
+    /// Connects to systemd and subscribes to its signals.
     pub(super) async fn connect(host: &Host) -> Result<Self, Trouble> {
         let connection = soon(Builder::address(host.bus().as_str()).build()).await?;
         let manager = Self { connection };
@@ -150,13 +152,13 @@ impl Manager {
         self.connection.call_method(Some(SYSTEMD), MANAGER_PATH, Some(MANAGER), method, body).await
     }
 
-    /// Has systemd read the files of its units again.
+    /// Makes systemd reload its unit files.
     pub(super) async fn read_files(&self) -> Result<(), Trouble> {
         self.call("Reload", &()).await?;
         Ok(())
     }
 
-    /// Has systemd look for a unit.
+    /// Makes systemd load a unit.
     pub(super) async fn load(&self, name: &str) -> Result<Unit, Trouble> {
         let found = soon(self.call("LoadUnit", &name)).await?;
         let path: OwnedObjectPath = found.body().deserialize()?;
@@ -166,7 +168,6 @@ impl Manager {
         Ok(unit)
     }
 
-    /// Returns a property of a unit.
     pub(super) async fn property<T>(
         &self,
         unit: &Unit,
@@ -189,17 +190,18 @@ impl Manager {
         Ok(T::try_from(value)?)
     }
 
-    /// Returns what a unit does now.
+    /// Returns the current state of a unit.
     pub(super) async fn state(&self, unit: &Unit) -> Result<State, Trouble> {
-        // in this order: a job that is over has had its effect
+        // Read the job first. If the job has finished, the state that is read next includes its
+        // effect.
         let (job, _path): (u32, OwnedObjectPath) = self.property(unit, UNIT, "Job").await?;
         let active = self.property(unit, UNIT, "ActiveState").await?;
         Ok(State { active, has_job: job != 0 })
     }
 
-    /// Begins to listen for changes of a unit.
+    /// Starts watching a unit for changes.
     pub(super) async fn watch<'a>(&'a self, unit: &'a Unit) -> Result<Watch<'a>, Trouble> {
-        // Only what is about this unit: a connection stands still while nobody takes its signals.
+        // Match only this unit's signals, because unread signals stall the connection.
         let jobs = MatchRule::builder()
             .msg_type(Type::Signal)
             .path(MANAGER_PATH)
@@ -223,25 +225,26 @@ impl Manager {
 
 type Signals = dyn Stream<Item = Result<Message, zbus::Error>> + Send;
 
-/// Somebody who waits for a unit.
+/// A subscription to the state changes and job results of one unit.
 pub(super) struct Watch<'a> {
     manager: &'a Manager,
     unit: &'a Unit,
     signals: std::pin::Pin<Box<Signals>>,
     job: Option<OwnedObjectPath>,
-    /// How the job ended: `done`, `failed`, `dependency`, `timeout`, `canceled` …
+    /// The result of the job, such as `done`, `failed`, `dependency`, `timeout` or `canceled`.
     pub(super) result: Option<String>,
 }
 
 impl Watch<'_> {
-    /// Asks for a job: `StartUnit`, `StopUnit` or `ReloadUnit`.
+    /// Submits a job. `method` is `StartUnit`, `StopUnit` or `ReloadUnit`.
     pub(super) async fn ask(&mut self, method: &str) -> Result<(), Trouble> {
         let answer = self.manager.call(method, &(self.unit.id.as_str(), "replace")).await?;
         self.job = Some(answer.body().deserialize()?);
         Ok(())
     }
 
-    /// Waits for a state. The unit decides, not the signal, which anybody on the bus can send.
+    /// Waits until the unit's state satisfies `is_wanted`. Signals only trigger a new query,
+    /// because any bus client can send them.
     pub(super) async fn until(&mut self, is_wanted: fn(&State) -> bool) -> Result<State, Trouble> {
         loop {
             let state = self.manager.state(self.unit).await?;
@@ -253,7 +256,7 @@ impl Watch<'_> {
         }
     }
 
-    /// Waits for a signal, and takes all that have come.
+    /// Waits up to `max_wait` for a signal, then processes all queued signals.
     async fn hear(&mut self, mut patience: Duration) -> Result<(), Trouble> {
         while let Ok(signal) = tokio::time::timeout(patience, self.signals.next()).await {
             let Some(signal) = signal else { return Err(Trouble::Gone("it hung up".to_owned())) };

@@ -1,4 +1,5 @@
-//! systemd's units as agents: `systemd:nginx`, `systemd:web@one`, `systemd:backup.timer`.
+//! Manages systemd units as resources, such as `systemd:nginx`, `systemd:web@one` or
+//! `systemd:backup.timer`.
 
 mod manager;
 mod unit_actions;
@@ -12,14 +13,14 @@ use tokio::sync::Mutex;
 use crate::call::Failure;
 use manager::{Manager, Trouble};
 
-/// The pause before systemd is asked again when nobody answers.
+/// The delay before a retry if systemd does not respond.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// The kinds of units that can be started and stopped, as their names end.
+/// The name suffixes of the unit types that can be started and stopped.
 const KINDS: [&str; 9] =
     ["service", "socket", "timer", "path", "mount", "automount", "swap", "target", "slice"];
 
-/// Where systemd is on this host.
+/// The locations of systemd's files and bus on this host.
 #[derive(Clone, Debug)]
 pub struct Host {
     paths: Paths,
@@ -27,7 +28,7 @@ pub struct Host {
 }
 
 impl Default for Host {
-    /// Returns what the environment says, `DBUS_SYSTEM_BUS_ADDRESS` among it.
+    /// Reads the locations from the environment, including `DBUS_SYSTEM_BUS_ADDRESS`.
     fn default() -> Self {
         let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
         Self { paths, bus: std::env::var("DBUS_SYSTEM_BUS_ADDRESS").ok() }
@@ -35,12 +36,12 @@ impl Default for Host {
 }
 
 impl Host {
-    /// Returns a host whose files are all below another root.
+    /// Creates a host whose files are all under `root`.
     pub fn below(root: impl Into<std::ffi::OsString>) -> Self {
         Self { paths: Paths::under(Some(root.into())), bus: None }
     }
 
-    /// Tells whether systemd is process 1 here (`sd_booted(3)`).
+    /// Returns `true` if systemd is the init system, using the same test as `sd_booted(3)`.
     pub fn has_systemd(&self) -> bool {
         self.paths.at("/run/systemd/system").is_dir()
     }
@@ -51,13 +52,13 @@ impl Host {
         self.bus.clone().unwrap_or_else(|| format!("unix:path={}", socket.display()))
     }
 
-    /// Returns the file that tells systemd that a unit is the cluster's.
+    /// Returns the path of the drop-in file that marks a unit as controlled by the cluster.
     fn drop_in(&self, unit: &str) -> PathBuf {
         self.paths.at(&format!("/run/systemd/system/{unit}.d/50-pacemaker.conf"))
     }
 }
 
-/// Returns the whole name of a unit: one without a kind is a service.
+/// Returns the full name of a unit. Appends `.service` if the name has no type suffix.
 pub fn unit_name(name: &str) -> String {
     match name.rsplit_once('.') {
         Some((_, kind)) if KINDS.contains(&kind) => name.to_owned(),
@@ -65,7 +66,7 @@ pub fn unit_name(name: &str) -> String {
     }
 }
 
-/// The way to the units of this host. One connection serves all who ask at the same time.
+/// A client for this host's systemd units. Concurrent actions share one connection.
 #[derive(Debug, Default)]
 pub struct Units {
     host: Host,
@@ -73,16 +74,16 @@ pub struct Units {
 }
 
 impl Units {
-    /// Returns the way to the units of a host.
+    /// Creates a client for the units of `host`.
     pub fn of(host: Host) -> Self {
         Self { host, manager: Mutex::default() }
     }
 
-    /// Carries out an action on a unit, and returns its code and the reason for it.
+    /// Runs an action on a unit and returns the OCF code and the exit reason.
     ///
-    /// This may take for ever: the caller sets the time limit. While nobody answers, `tell` gets
-    /// the reason once, and systemd is asked again. Each action can be repeated: systemd goes on
-    /// with a job that it has, whoever asked for it.
+    /// The caller must enforce a timeout. While systemd does not respond, this function retries
+    /// forever and passes the first error to `log`. Retrying is safe, because systemd continues an
+    /// existing job regardless of which client submitted it.
     pub async fn act(&self, name: &str, action: &str, tell: impl Fn(&str)) -> (OcfCode, String) {
         let unit = unit_name(name);
         if !self.host.has_systemd() {

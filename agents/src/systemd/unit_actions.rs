@@ -1,4 +1,4 @@
-//! What the actions of an agent mean for a unit.
+//! Implements the OCF actions for systemd units.
 
 use std::fs;
 use std::io;
@@ -9,8 +9,8 @@ use model::OcfCode;
 use super::manager::{Manager, State, Trouble, Unit, Watch};
 use crate::call::{fail, tried};
 
-/// What systemd is told of a unit while the cluster has it started: who restarts it, and that it has to be there until
-/// the cluster's daemon has stopped it when the host goes down.
+/// Returns the drop-in for a unit that the cluster starts. It disables automatic restarts, and
+/// orders the unit so that the cluster, not systemd, stops it at host shutdown.
 fn drop_in(unit: &str) -> String {
     let restart = if unit.ends_with(".service") { "\n[Service]\nRestart=no\n" } else { "" };
     format!(
@@ -25,9 +25,9 @@ fn write(file: &Path, text: &str) -> io::Result<()> {
 }
 
 fn remove(file: &Path) {
-    // a unit has to be stopped also when its file cannot be removed
+    // The unit must be stopped even if the drop-in cannot be removed.
     let _gone = fs::remove_file(file);
-    // stays when somebody else has a file there
+    // The directory remains if it contains other drop-ins.
     let _empty = file.parent().map(fs::remove_dir);
 }
 
@@ -37,11 +37,12 @@ pub(super) async fn monitor(manager: &Manager, name: &str) -> Result<OcfCode, Tr
     if !state.is_clear() {
         state = manager.watch(&unit).await?.until(State::is_clear).await?;
     }
-    // before anything else: a unit goes on running when its file is removed or masked
+    // Check this first, because a unit keeps running after its file is removed or masked.
     if state.is_active() {
         return Ok(OcfCode::Ok);
     }
-    // Not "not installed", which bans the node: the unit's file can come later, with a file system of its group.
+    // `NotInstalled` would ban the node. The unit file may appear later, on a file system that the
+    // same group mounts.
     if let Some(reason) = load_error(&unit, name) {
         return Ok(fail(OcfCode::NotRunning, reason)?);
     }
@@ -52,7 +53,7 @@ pub(super) async fn monitor(manager: &Manager, name: &str) -> Result<OcfCode, Tr
 }
 
 pub(super) async fn start(manager: &Manager, name: &str, file: &Path) -> Result<OcfCode, Trouble> {
-    // systemd refuses an invalid name, which must not become part of a path
+    // Let systemd reject an invalid name before it becomes part of a path.
     manager.load(name).await?;
     tried(write(file, &drop_in(name)), || format!("{} cannot be written", file.display()))?;
     manager.read_files().await?;
@@ -76,11 +77,12 @@ pub(super) async fn start(manager: &Manager, name: &str, file: &Path) -> Result<
 }
 
 pub(super) async fn stop(manager: &Manager, name: &str, file: &Path) -> Result<OcfCode, Trouble> {
-    // First, because a host that goes down would let the unit wait for us, and us for the unit.
+    // Remove the drop-in first. During host shutdown, its ordering would make the unit and the
+    // cluster wait for each other.
     remove(file);
     match manager.read_files().await {
         Err(Trouble::Gone(why)) => return Err(Trouble::Gone(why)),
-        // it has to be stopped all the same
+        // The unit must be stopped even if the reload fails.
         Ok(()) | Err(Trouble::Refused(_)) => {}
     }
     let unit = match manager.load(name).await {
@@ -117,7 +119,7 @@ pub(super) async fn reload(manager: &Manager, name: &str) -> Result<OcfCode, Tro
     }
 }
 
-/// Refuses a unit that systemd could not load.
+/// Returns an error if systemd could not load the unit.
 fn installed(unit: Unit, name: &str) -> Result<Unit, Trouble> {
     match load_error(&unit, name) {
         None => Ok(unit),
@@ -139,13 +141,13 @@ fn not_done(action: &str, name: &str, watch: &Watch<'_>, state: &State) -> Strin
     format!("the {action} of {name} ended with \"{result}\", and the unit is {}", state.active)
 }
 
-/// Says why a unit failed, in systemd's words.
+/// Returns the exit reason for a failed unit, including systemd's `Result` property.
 async fn why_failed(manager: &Manager, unit: &Unit, name: &str) -> Result<String, Trouble> {
     let kind = name.rsplit('.').next().unwrap_or_default();
     let (first, rest) = kind.split_at(kind.len().min(1));
     let interface = format!("org.freedesktop.systemd1.{}{rest}", first.to_uppercase());
     let result = match manager.property::<String>(unit, &interface, "Result").await {
-        // some kinds have none
+        // Some unit types have no `Result` property.
         Err(Trouble::Refused(_)) => String::new(),
         result => format!(" ({})", result?),
     };

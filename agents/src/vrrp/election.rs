@@ -1,14 +1,15 @@
-//! The rules by which a VRRP instance weighs its checks, claims its addresses and changes its state.
+//! Computes the priority, score and state transitions of a VRRP instance.
 
 use serde::{Deserialize, Serialize};
 
-/// The priority of the address owner, which no weight changes.
+/// The priority of the VRRP address owner. Weights do not change this priority.
 const OWNER: u8 = 255;
 
-/// Added to the score of the master and of each node that may replace it now. It exceeds every priority.
+/// The score bonus of the master and of each node that may currently preempt it. The bonus exceeds
+/// every priority.
 const CLAIM: i64 = 1_000;
 
-/// A state, with the name that notify scripts get.
+/// The state of a VRRP instance, as reported to notify scripts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum VrrpState {
     Backup,
@@ -35,7 +36,7 @@ pub(super) enum Reading {
     File { value: i64 },
 }
 
-/// A reading with its configured effect.
+/// A tracked check or file, with its current reading and its weight.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Tracked {
     pub(super) reading: Reading,
@@ -44,7 +45,7 @@ pub(super) struct Tracked {
 }
 
 impl Tracked {
-    /// Returns the change of the priority, or `None` for a fault.
+    /// Returns the amount to add to the priority, or `None` for a fault.
     fn adjustment(self) -> Option<i64> {
         let sign = if self.is_reversed { -1 } else { 1 };
         match (self.reading, self.weight) {
@@ -59,7 +60,8 @@ impl Tracked {
     }
 }
 
-/// The effective priority of this node, and whether it may have the addresses at all.
+/// This node's effective priority and fault status. A node with a fault must not hold the
+/// addresses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Standing {
     pub(super) priority: u8,
@@ -76,7 +78,7 @@ impl Standing {
     }
 }
 
-/// The time at which a backup with a higher priority replaces a working master.
+/// The policy for when a backup with a higher priority replaces a working master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Preemption {
     AtOnce,
@@ -84,22 +86,23 @@ pub(super) enum Preemption {
     Never,
 }
 
-/// The state that is kept from one action to the next.
+/// The state that persists between agent actions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Memory {
     pub(super) is_promoted: bool,
-    /// The time of the start, until the node has published its first score.
+    /// The time of the start action. It is cleared when the node publishes its first score.
     pub(super) starting_since_ms: Option<u64>,
-    /// The state that the scripts were told last.
+    /// The state last reported to the notify scripts.
     announced: Option<VrrpState>,
     /// The time since which this node has a higher priority than the master.
     outranks_since_ms: Option<u64>,
-    /// Whether this node had to wait when it last saw a master. That holds until it sees the next one.
+    /// `true` if this node was not allowed to preempt when it last saw a master. The value is kept
+    /// until the node sees a master again.
     is_waiting: bool,
 }
 
 impl Memory {
-    /// Tells whether this node was demoted, and its scripts have not been told yet.
+    /// Returns `true` if this node was demoted and the notify scripts have not run yet.
     pub(super) fn is_leaving_master(self) -> bool {
         !self.is_promoted && self.announced == Some(VrrpState::Master)
     }
@@ -108,10 +111,10 @@ impl Memory {
         (self.is_promoted, self.is_waiting) = (false, true);
     }
 
-    /// Returns this node's score for the addresses, or `None` if it must not have them.
+    /// Returns this node's score for the addresses, or `None` if it must not hold them.
     ///
-    /// A node that must wait leaves [`CLAIM`] out from the moment it sees a master, also while its own priority
-    /// is lower. Otherwise it would win in the moment when the master's priority drops.
+    /// A node that may not preempt yet omits [`CLAIM`] as soon as it sees a master, even while its
+    /// own priority is lower. Otherwise it would take over as soon as the master's priority drops.
     pub(super) fn score(
         &mut self,
         standing: Standing,
@@ -132,10 +135,10 @@ impl Memory {
         (!standing.has_fault).then_some(score)
     }
 
-    /// Returns the states that the scripts must be told now, in order.
+    /// Returns the states to report to the notify scripts, in order, and marks them as reported.
     pub(super) fn transitions(&mut self, standing: Standing) -> Vec<VrrpState> {
         use VrrpState::{Backup, Fault, Master};
-        // Only the owner becomes master without being a backup first, and only at its start.
+        // Only the address owner skips the backup state, and only at startup.
         let skips_backup = standing.priority == OWNER && self.announced.is_none();
         let is_new = matches!(self.announced, None | Some(Fault));
         let mut states = match (self.is_promoted, standing.has_fault) {

@@ -1,7 +1,9 @@
-//! `vrrp`: the priority, the preemption and the notify scripts of an instance of keepalived.
+//! The `vrrp` agent, which implements the priorities, preemption and notify scripts of a keepalived
+//! instance.
 //!
-//! The agent sends no VRRP packets. It runs as a promotable clone, and the cluster promotes it where the group
-//! with the addresses runs. Each node publishes a score as a node attribute, and a rule of that group uses it.
+//! The agent sends no VRRP packets. It runs as a promotable clone and is promoted on the node that
+//! runs the address group. Each node publishes a score as a node attribute, which a location rule
+//! of that group uses.
 
 mod election;
 mod notify;
@@ -19,7 +21,7 @@ use crate::state::State;
 use election::{Memory, Preemption, Reading, Standing, Tracked, VrrpState};
 use startup::{Peers, Values};
 
-/// ocf:systole:vrrp.
+/// Runs an action of `ocf:systole:vrrp`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let state = State::of(call, "state", "/run/systole-vrrp", "");
     let mut memory: Memory = serde_json::from_str(&state.read()).unwrap_or_default();
@@ -34,7 +36,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             memory.starting_since_ms = if memory.is_promoted { None } else { Some(now_ms()?) };
             advance(call, &state, memory).map(|()| OcfCode::Ok)
         }
-        // The next action announces the state: a master that stops is not a backup in between.
+        // Leave the notification to the next action, so that a stopping master does not report
+        // BACKUP first.
         "demote" => {
             memory.demote();
             store(&state, memory)?;
@@ -68,7 +71,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     }
 }
 
-/// Reads the tracked results, publishes the score and announces changes of state.
+/// Reads the tracked checks and files, publishes the score and runs the notify scripts for any
+/// state change.
 fn advance(call: &Call, state: &State, mut memory: Memory) -> Result<(), Failure> {
     if let Some(since) = memory.starting_since_ms
         && startup::awaits_checks(now_ms()?.saturating_sub(since))
@@ -77,7 +81,8 @@ fn advance(call: &Call, state: &State, mut memory: Memory) -> Result<(), Failure
         return store(state, memory);
     }
     let standing = standing(call)?;
-    // After a split, the cluster can demote one of two masters before it has decided on the addresses.
+    // After a network partition, the cluster can demote one of two masters before it decides where
+    // the addresses run.
     let is_still_master = memory.is_leaving_master() && has_address(call)?;
     let transitions = if is_still_master { Vec::new() } else { memory.transitions(standing) };
     let announce = || {
@@ -85,7 +90,8 @@ fn advance(call: &Call, state: &State, mut memory: Memory) -> Result<(), Failure
             notify::announce(call, *next, standing.priority);
         }
     };
-    // A new backup runs its script before it can get the addresses. In all other cases the score is more urgent.
+    // A new backup must run its notify script before it can receive the addresses. In all other
+    // cases, publishing the score is more urgent.
     let is_new_backup = transitions == [VrrpState::Backup];
     if is_new_backup {
         announce();
@@ -108,7 +114,8 @@ fn publish(call: &Call, memory: &mut Memory, standing: Standing) -> Result<(), F
         return publish_score(call, attribute, memory, standing, now);
     };
     let offer = offer_attribute(attribute);
-    // A node removes its offer after it has published its score, so this order of reading misses no node.
+    // A node removes its offer only after publishing its score, so reading the offers first cannot
+    // miss a node.
     let peers = Peers {
         offers: on_other_nodes(call, &offer)?,
         scores: on_other_nodes(call, attribute)?,
@@ -146,7 +153,8 @@ fn publish_score(
     call.refresh_attribute(attribute, &score.map_or("-INFINITY".to_owned(), |s| s.to_string()))
 }
 
-/// Tells whether the address of the parameter `address` is on this node. A real server may also have it on `lo`.
+/// Returns `true` if the `address` parameter is assigned on this node. `lo` is ignored, because a
+/// real server may also have the address there.
 fn has_address(call: &Call) -> Result<bool, Failure> {
     let Some(wanted) = call.parameter("address").and_then(|ip| ip.parse::<IpAddr>().ok()) else {
         return Ok(false);
@@ -164,7 +172,8 @@ fn now_ms() -> Result<u64, Failure> {
     Ok(milliseconds(now.into()))
 }
 
-/// Returns the name of the attribute that has the priority of a node until it publishes its first score.
+/// Returns the name of the attribute that holds a node's priority until the node publishes its
+/// first score.
 fn offer_attribute(score_attribute: &str) -> String {
     format!("{score_attribute}-offer")
 }
@@ -173,7 +182,8 @@ fn milliseconds(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Returns the name of the attribute with the master's priority, if any node needs to know that priority.
+/// Returns the name of the attribute that holds the master's priority. Returns `None` unless
+/// `nopreempt` or `preempt_delay` is set.
 fn master_attribute(call: &Call) -> Option<String> {
     call.parameter("nopreempt").or(call.parameter("preempt_delay"))?;
     Some(format!("{}-master", call.parameter("attribute")?))
@@ -234,7 +244,7 @@ fn split_tracked(word: &str) -> Option<(&str, i32, bool)> {
     Some((subject, weight.parse().ok()?, plain.is_some()))
 }
 
-/// Parses a word of `track` or `track_file`, and takes the reading of its subject.
+/// Parses an entry of `track` or `track_file` and obtains its current value from `reading`.
 fn read(word: &str, reading: impl Fn(&str) -> Reading) -> Result<Tracked, Failure> {
     match split_tracked(word) {
         Some((subject, weight, is_reversed)) => {

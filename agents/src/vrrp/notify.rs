@@ -1,4 +1,4 @@
-//! Calls notify scripts with the arguments that keepalived gives them.
+//! Runs notify scripts with the same arguments as keepalived.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
@@ -8,8 +8,11 @@ use super::election::VrrpState;
 use crate::call::{Call, Failure, note};
 use crate::child;
 
-/// Scripts may run for any time, but the next change of state waits this long for them. keepalived is a backup
-/// for three seconds before it becomes the master, and scripts rely on that order.
+/// The longest time that a state change waits for its notify scripts. Slower scripts continue in
+/// the background.
+///
+/// keepalived stays a backup for three seconds before it becomes the master, and scripts rely on
+/// that order.
 const HEAD_START: Duration = Duration::from_secs(3);
 
 /// Returns the scripts for a state, each with the name of its parameter.
@@ -29,12 +32,13 @@ pub(super) fn commands(
         if words.is_empty() {
             continue;
         }
-        // The shell runs the words unchanged, and also a script without a `#!` line.
+        // The shell passes the arguments unchanged, and can also run a script without a `#!` line.
         let mut command = Command::new("/bin/sh");
         command.args(["-c", "exec \"$@\"", "notify"]).args(words).args(appended);
-        // A pipe to the executor would break when this agent ends.
+        // A pipe to the executor would break when this agent exits.
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
-        // The parameters hold the arguments of the other scripts, which may run as other users.
+        // Hide the parameters, because they contain the arguments of other scripts, which may run
+        // as other users.
         for (name, _) in std::env::vars_os() {
             if name.as_encoded_bytes().starts_with(b"OCF_RESKEY_") {
                 command.env_remove(name);
@@ -50,7 +54,7 @@ pub(super) fn commands(
     Ok(commands)
 }
 
-/// Starts the scripts for a state. A failure is logged and changes nothing, as in keepalived.
+/// Runs the notify scripts for a state. As in keepalived, a failure is only logged.
 pub(super) fn announce(call: &Call, state: VrrpState, priority: u8) {
     note(&format!("entering state {} with priority {priority}", state.name()));
     let commands = commands(call, state, priority).unwrap_or_else(|failure| {

@@ -1,18 +1,20 @@
-//! The wait after a start, which lets the node with the highest priority publish the first score.
+//! The startup delay that lets the node with the highest priority publish the first score.
 //!
-//! The cluster starts the addresses as soon as any node has a score. Without this wait they would start on the
-//! node whose agent runs first. Therefore a new node offers its priority in a second attribute, and holds its score
-//! back until the offers show that no other node is better.
+//! The cluster starts the addresses as soon as any node has a score, so without a delay they would
+//! start on the node whose agent runs first. A starting node therefore publishes its priority in a
+//! second attribute, called its offer. It withholds its score until the offers show that no other
+//! node has a higher priority.
 
 use std::collections::BTreeMap;
 
 /// The time for which a node waits for the offers of missing nodes. keepalived also waits three seconds.
 const WAIT_MS: u64 = 3_000;
 
-/// The values of an attribute on the other nodes. `None` is a value that is not a number, such as `-INFINITY`.
+/// The values of an attribute on the other nodes, by node name. `None` stands for a non-numeric
+/// value such as `-INFINITY`.
 pub(super) type Values = BTreeMap<String, Option<i64>>;
 
-/// The offers and scores that the other nodes have published.
+/// The priorities that starting nodes have published (offers), and the scores of running nodes.
 #[derive(Debug, Default)]
 pub(super) struct Peers {
     pub(super) offers: Values,

@@ -1,4 +1,5 @@
-//! What `cibadmin` 2.1.5 does to the same document, and where we are kinder.
+//! Tests that edits behave as in `cibadmin` 2.1.5, except where Systole is deliberately more
+//! lenient.
 
 use model::ExitCode;
 
@@ -28,7 +29,7 @@ fn at(section: &str) -> Target {
     }
 }
 
-/// Asserts what changed, told as the compact text of the resulting patch's operations and paths.
+/// Applies `request` and asserts either the resulting patch summary and version, or the exit code.
 fn check(request: &Request, expected: Result<(&str, &str), ExitCode>) {
     let old = base();
     let outcome = apply(&old, request);
@@ -162,7 +163,8 @@ fn replace_keeps_the_place_and_refuses_an_older_document() {
     }
 }
 
-/// As `cibadmin --replace --scope configuration` is given a file that `cibadmin --query` made.
+/// This mirrors passing the output of `cibadmin --query` to
+/// `cibadmin --replace --scope configuration`.
 #[test]
 fn of_a_whole_configuration_the_named_section_is_taken() {
     let whole = xml("<cib epoch=\"1\" admin_epoch=\"0\" num_updates=\"0\"><configuration>\

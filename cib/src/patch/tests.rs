@@ -1,4 +1,4 @@
-//! What patchsets promise.
+//! Tests for creating and applying patchsets.
 
 use model::ExitCode;
 use proptest::prelude::*;
@@ -11,7 +11,8 @@ fn wrap(body: &str) -> Element {
     parse(&format!("<cib admin_epoch=\"0\" epoch=\"1\" num_updates=\"1\">{body}</cib>")).unwrap()
 }
 
-/// Asserts what `crm_diff` (2.1.5) prints for the same two documents, one word a change.
+/// Asserts that the diff has the changes that `crm_diff` 2.1.5 reports, and that applying it
+/// produces `new`.
 fn check(old: &str, new: &str, expected: &[&str]) {
     let (old, new) = (wrap(old), wrap(new));
     let patch = diff(&old, &new);
@@ -143,7 +144,7 @@ fn ten_thousand_resources_turned_around_take_no_square_of_time() {
     assert_eq!(apply(&old, &diff(&old, &new)).unwrap(), new);
 }
 
-/// Small alphabets, so that names and ids collide often.
+/// Generates random trees from few names and IDs, so that collisions are frequent.
 fn trees() -> impl Strategy<Value = Element> {
     let attributes = proptest::collection::vec(
         (

@@ -1,4 +1,4 @@
-//! Access lists as they were before schema 2.0: permissions of users, not of roles.
+//! Upgrades ACLs from before schema 2.0, where users could have permissions without a role.
 
 use crate::tree::{Content, Element};
 
@@ -19,7 +19,7 @@ pub(super) fn convert(configuration: &mut Element) {
     *lists.content_mut() = new;
 }
 
-/// A user of old names roles or holds permissions of its own, which become a role.
+/// Converts an `acl_user` to an `acl_target`. The user's direct permissions become a new role.
 fn target_of(user: &Element) -> Vec<Element> {
     let id = user.id().unwrap_or_default();
     let mut target = Element::new("acl_target").with("id", id);

@@ -1,16 +1,17 @@
-//! Configurations of Heartbeat 2: schema 0.6, which many files do not name.
+//! Upgrades Heartbeat 2 configurations (schema 0.6, often without `validate-with`).
 //!
-//! They have a level more in each set of options, other names for the ends of constraints, and options of resources
-//! as XML attributes or among the parameters of the agent.
+//! They wrap name-value pairs in an extra `<attributes>` element and use other attribute names in
+//! constraints. They store resource options as XML attributes or among the agent's parameters.
 
 use std::sync::Arc;
 
 use crate::tree::{Content, Element};
 
-/// Sets of options.
+/// The elements that contain name-value pairs.
 const SETS: [&str; 3] = ["cluster_property_set", "instance_attributes", "meta_attributes"];
 
-/// Options of every resource, which stood elsewhere.
+/// The meta attributes of all resources that schema 0.6 stored as XML attributes or agent
+/// parameters.
 const OF_ALL: [&str; 10] = [
     "allow_migrate",
     "is_managed",
@@ -24,7 +25,7 @@ const OF_ALL: [&str; 10] = [
     "target_role",
 ];
 
-/// Options of groups and clones. An agent may have a parameter of that name.
+/// The meta attributes of groups and clones. On a primitive, these names may be agent parameters.
 const OF_GROUPS: [&str; 9] = [
     "clone_max",
     "clone_node_max",
@@ -37,7 +38,7 @@ const OF_GROUPS: [&str; 9] = [
     "ordered",
 ];
 
-/// Attributes of other elements: old and new names.
+/// The renamed attributes, as (element, old name, new name).
 const RENAMED: [(&str, &str, &str); 7] = [
     ("op", "on_fail", "on-fail"),
     ("op", "start_delay", "start-delay"),
@@ -48,7 +49,7 @@ const RENAMED: [(&str, &str, &str); 7] = [
     ("cib", "dc_uuid", "dc-uuid"),
 ];
 
-/// Attributes of `<cib>` that no later schema has.
+/// The attributes of `<cib>` that later schemas removed.
 const GONE: [&str; 6] = [
     "ccm_transition",
     "cib_feature_revision",
@@ -58,7 +59,7 @@ const GONE: [&str; 6] = [
     "num_peers",
 ];
 
-/// Tells whether a configuration that names no schema is of this kind.
+/// Returns `true` if a CIB without `validate-with` has the Heartbeat 2 format.
 pub(super) fn is_it(document: &Element) -> bool {
     let has_level =
         |element: &Element| SETS.contains(&element.name()) && element.child("attributes").is_some();
@@ -110,7 +111,7 @@ fn move_attribute(element: &mut Element, old: &str, new: &str) {
     }
 }
 
-/// Takes the pairs out of `<attributes>`.
+/// Replaces the `<attributes>` wrapper of a set with its content.
 fn flatten(set: &mut Element) {
     let mut pairs = Vec::new();
     for content in std::mem::take(set.content_mut()) {
@@ -131,7 +132,7 @@ fn operation(operation: &mut Element) {
     }
 }
 
-/// `from` is placed where `to` is.
+/// Converts a colocation constraint, in which `from` is placed with `to`.
 fn colocation(constraint: &mut Element) {
     for (old, new) in [
         ("from", "rsc"),
@@ -144,7 +145,7 @@ fn colocation(constraint: &mut Element) {
     constraint.unset("symmetrical");
 }
 
-/// `from` starts after `to`, unless `type` says before.
+/// Converts an order constraint, in which `from` starts after `to` unless `type` is `before`.
 fn order(constraint: &mut Element) {
     if constraint.get("from").is_none() {
         return;
@@ -161,7 +162,7 @@ fn order(constraint: &mut Element) {
     }
 }
 
-/// Gathers the options of a resource in its own set.
+/// Moves a resource's options into a new `meta_attributes` set.
 fn options(resource: &mut Element) {
     let id = resource.id().unwrap_or_default().to_owned();
     let mut names = OF_ALL.to_vec();

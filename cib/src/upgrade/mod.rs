@@ -1,7 +1,8 @@
-//! Older configurations in the current form, as `cibadmin --upgrade` gives it.
+//! Upgrades older CIBs to the current schema, like `cibadmin --upgrade`.
 //!
-//! Three steps: Heartbeat 2 wrote most things in another way (`first_generation.rs`); schemas before 3.0 had other
-//! names and places for many (`third_generation.rs`); later ones still know masters and slaves (`promotable_names.rs`).
+//! There are three steps. `first_generation.rs` converts the Heartbeat 2 format.
+//! `third_generation.rs` converts schemas before 3.0. `promotable_names.rs` replaces the master and
+//! slave terminology.
 
 mod access_lists;
 mod first_generation;
@@ -19,30 +20,30 @@ use crate::validate::SCHEMAS;
 pub use schema_features::{Feature, newest_feature};
 pub use third_generation::Fate;
 
-/// The schema that configurations made here name: the newest that Pacemaker 2.1 and 3 both read.
-/// Other tools look for its file, so it must be one that their packages install.
+/// The schema of newly created CIBs, which is the newest that both Pacemaker 2.1 and 3 can read.
+/// Other tools load the schema file, so their packages must include it.
 pub const CURRENT: &str = "pacemaker-3.9";
 
-/// Why a configuration can't be upgraded.
+/// An error from upgrading a CIB.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum UpgradeError {
-    /// The configuration does not say which schema it follows.
+    /// The CIB has no `validate-with` attribute.
     #[error("the configuration has no `validate-with` that says which schema it follows now")]
     NoSchema,
-    /// The configuration's schema is not known.
+    /// The CIB declares an unknown schema.
     #[error("the configuration follows the schema `{schema}`, which is not known here{hint}")]
     UnknownSchema {
-        /// What it names.
+        /// The value of `validate-with`.
         schema: String,
-        /// What may be meant.
+        /// A "did you mean" suggestion, or an empty string.
         hint: String,
     },
 }
 
-/// Returns the configuration in the current form; unchanged when it is current already.
+/// Upgrades a CIB to the current schema. An up-to-date CIB is returned unchanged.
 ///
 /// # Errors
-/// When the configuration's schema is not known.
+/// Returns an error if the schema is missing or unknown.
 pub fn to_current(document: &Element) -> Result<Element, UpgradeError> {
     let mut new = to_third_generation(document)?.into_owned();
     if new.child("configuration").is_some_and(promotable_names::has_old)
@@ -56,12 +57,11 @@ pub fn to_current(document: &Element) -> Result<Element, UpgradeError> {
     Ok(new)
 }
 
-/// Returns the configuration in the current form when its schema lacks something that it uses,
-/// and nothing when the schema is new enough. For commands that use a newer feature: other tools
-/// refuse a configuration that its own schema does not allow.
+/// Upgrades a CIB if it uses a feature that its schema lacks, and returns `None` otherwise. Other
+/// tools reject a CIB that violates its declared schema.
 ///
 /// # Errors
-/// When the configuration's schema is not known.
+/// Returns an error if the schema is missing or unknown.
 pub fn to_fit(document: &Element) -> Result<Option<Element>, UpgradeError> {
     let schema = document.get("validate-with").ok_or(UpgradeError::NoSchema)?;
     if schema == "none" || rank_of(schema) >= rank_of(CURRENT) {
@@ -75,11 +75,10 @@ pub fn to_fit(document: &Element) -> Result<Option<Element>, UpgradeError> {
     }
 }
 
-/// Returns the configuration with everything from schemas before 3.0 converted, and nothing else;
-/// for reading older configurations in memory.
+/// Upgrades a CIB only as far as schema 3.0. This is used to read older CIBs in memory.
 ///
 /// # Errors
-/// When the configuration's schema is not known.
+/// Returns an error if the schema is missing or unknown.
 pub fn to_third_generation(document: &Element) -> Result<Cow<'_, Element>, UpgradeError> {
     let schema = match document.get("validate-with") {
         Some(schema) => schema,
@@ -107,7 +106,7 @@ pub fn to_third_generation(document: &Element) -> Result<Cow<'_, Element>, Upgra
     Ok(Cow::Owned(new))
 }
 
-/// Returns what became of a cluster option that an old configuration has.
+/// Returns how an upgrade converts the cluster option `name`.
 pub fn fate_of_option(name: &str) -> Fate {
     match promotable_names::new_option(name) {
         Some(new) => Fate::Rename(new),
@@ -119,7 +118,7 @@ fn rank(document: &Element) -> usize {
     document.get("validate-with").map_or(0, rank_of)
 }
 
-/// Schemas of Heartbeat 2.
+/// The schemas of Heartbeat 2.
 const FIRST: [&str; 2] = ["pacemaker-0.6", "transitional-0.6"];
 
 fn rank_of(schema: &str) -> usize {

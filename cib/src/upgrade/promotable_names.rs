@@ -1,4 +1,4 @@
-//! Masters and slaves under their names of today.
+//! Replaces the master and slave terminology, and other legacy names, with the current names.
 
 use std::collections::BTreeSet;
 
@@ -6,17 +6,17 @@ use crate::tree::Element;
 
 use super::walk;
 
-/// Cluster options and what they are called today.
+/// The renamed cluster options, as (old name, new name).
 const OPTIONS: [(&str, &str); 3] = [
     ("crmd-integration-timeout", "join-integration-timeout"),
     ("crmd-finalization-timeout", "join-finalization-timeout"),
     ("crmd-transition-delay", "transition-delay"),
 ];
 
-/// Attributes that hold a role.
+/// The attributes whose value is a role.
 const ROLES: [&str; 3] = ["role", "rsc-role", "with-rsc-role"];
 
-/// Returns today's name of a role, when `text` is an old one.
+/// Returns the current name for a legacy role name.
 fn new_role(text: &str) -> Option<&'static str> {
     if text.eq_ignore_ascii_case("Master") {
         Some("Promoted")
@@ -27,8 +27,8 @@ fn new_role(text: &str) -> Option<&'static str> {
     }
 }
 
-/// Tells whether this pair of a set of options holds a role. An agent's parameters are no options:
-/// their values are the agent's own.
+/// Returns `true` if this meta attribute holds a role. Do not use this for agent parameters, whose
+/// values must not be converted.
 fn is_role_option(pair: &Element) -> bool {
     matches!(pair.get("name"), Some("target-role" | "role"))
 }
@@ -42,7 +42,7 @@ fn role_attributes(element: &Element) -> &'static [&'static str] {
     }
 }
 
-/// Returns today's name of a cluster option, when `name` is an old one.
+/// Returns the current name for a legacy cluster option.
 pub(super) fn new_option(name: &str) -> Option<&'static str> {
     OPTIONS.iter().find(|(old, _)| *old == name).map(|(_, new)| *new)
 }
@@ -71,12 +71,12 @@ fn is_old(element: &Element) -> bool {
     }
 }
 
-/// Tells whether something in the configuration has an old name.
+/// Returns `true` if the configuration uses any legacy name.
 pub(super) fn has_old(configuration: &Element) -> bool {
     configuration.descendants().any(is_old)
 }
 
-/// Turns masters into promotable clones, and gives roles and options their names of today.
+/// Converts `<master>` elements to promotable clones, and renames legacy roles and options.
 pub(super) fn convert(configuration: &mut Element) {
     let ids: BTreeSet<String> =
         configuration.descendants().filter_map(Element::id).map(str::to_owned).collect();

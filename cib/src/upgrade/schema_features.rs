@@ -1,20 +1,20 @@
-//! Which schema a configuration needs at least.
+//! Determines the minimum schema that a configuration requires.
 //!
-//! Validation here uses one grammar for all schemas, but other tools check a configuration
-//! against the schema that it names.
+//! Systole validates all schemas with one grammar, but other tools validate a CIB against the
+//! schema that it declares.
 
 use crate::tree::Element;
 
 use super::rank_of;
 
-/// Something that older schemas do not have.
+/// An element, attribute or attribute value that older schemas lack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Feature {
-    /// The first schema that has it.
+    /// The first schema that supports the feature.
     pub schema: &'static str,
     element: &'static str,
     attribute: Option<&'static str>,
-    /// Empty: any value.
+    /// The attribute values that require the schema. An empty list matches any value.
     values: &'static [&'static str],
 }
 
@@ -48,7 +48,7 @@ const fn value(
 
 const NEW_ROLES: &[&str] = &["Promoted", "Unpromoted"];
 
-/// Newest first.
+/// The schema-dependent features, newest first.
 const FEATURES: &[Feature] = &[
     attribute("pacemaker-3.9", "date_spec", "seconds"),
     attribute("pacemaker-3.9", "date_spec", "minutes"),
@@ -106,8 +106,8 @@ const FEATURES: &[Feature] = &[
     element("pacemaker-1.2", "fencing-topology"),
 ];
 
-/// Returns what needs the newest schema of all that the configuration uses; nothing when it would
-/// be valid by the oldest, too.
+/// Returns the used feature that requires the newest schema, or `None` if the oldest schema
+/// suffices.
 pub fn newest_feature(document: &Element) -> Option<&'static Feature> {
     let used = document
         .child("configuration")

@@ -1,11 +1,11 @@
-//! Each row is what `cibadmin --upgrade --force` of Pacemaker 2.1.5 or 3.0.0 made of a small
-//! configuration, except where a test says otherwise.
+//! Upgrade tests. Unless noted otherwise, the expected results come from
+//! `cibadmin --upgrade --force` of Pacemaker 2.1.5 or 3.0.0.
 
 use super::{newest_feature, to_current, to_fit, to_third_generation};
 use crate::patch::diff_unversioned;
 use crate::{Content, Element, parse, validate};
 
-/// Makes a configuration of this schema that has one section more or other than an empty one.
+/// Builds a CIB with the given schema and sections. Missing mandatory sections are added empty.
 fn configuration(schema: &str, sections: &str) -> Element {
     let section = |name: &str| {
         if sections.contains(&format!("<{name}>")) { String::new() } else { format!("<{name}/>") }
@@ -36,7 +36,7 @@ fn check_upgrade(old: &Element, expected: &Element) {
 
 #[test]
 fn old_cluster_options_get_their_new_names_and_places() {
-    // the old name; what becomes of it: the section and the name there
+    // Each row has the old name, then the new section and name, or `None` if the option is dropped.
     let table: &[(&str, Option<(&str, &str)>)] = &[
         ("no_quorum_policy", Some(("crm_config", "no-quorum-policy"))),
         ("symmetric_cluster", Some(("crm_config", "symmetric-cluster"))),
@@ -67,7 +67,7 @@ fn old_cluster_options_get_their_new_names_and_places() {
         ("expected-quorum-votes", None),
         ("notification-agent", None),
         ("notification-recipient", None),
-        // these keep their names
+        // These options keep their names.
         ("transition-idle-timeout", Some(("crm_config", "transition-idle-timeout"))),
         ("maintenance_mode", Some(("crm_config", "maintenance_mode"))),
         ("stonith_timeout", Some(("crm_config", "stonith_timeout"))),
@@ -109,7 +109,7 @@ fn what_was_a_default_already_stays() {
     check_upgrade(&old, &new);
 }
 
-/// Pacemaker drops an old default that holds at times only; here it goes on to hold at these times.
+/// Pacemaker drops a legacy default that has a rule. Systole keeps the default and its rule.
 #[test]
 fn a_default_with_a_rule_keeps_it() {
     let rule = |id: &str| {
@@ -134,7 +134,7 @@ fn a_default_with_a_rule_keeps_it() {
     check_upgrade(&old, &new);
 }
 
-/// Upgrades a primitive with this inside and compares.
+/// Upgrades a primitive with the content `old` and asserts that its content becomes `expected`.
 fn check_primitive(old: &str, expected: &str) {
     let whole = |schema, inside: &str| {
         let text = format!(
@@ -180,7 +180,7 @@ fn options_of_operations_leave_the_parameters_of_agents() {
     }
 }
 
-/// Pacemaker leaves the options of a set that several operations share in one of them.
+/// If operations share a parameter set, Pacemaker moves its options to only one of the operations.
 #[test]
 fn operations_that_share_parameters_share_the_options_in_them() {
     check_primitive(
@@ -288,7 +288,7 @@ fn a_failure_stickiness_of_minus_infinity_becomes_a_migration_threshold() {
     }
 }
 
-/// Pacemaker keeps old role names in every place; both names are read everywhere.
+/// Pacemaker does not rename legacy roles, but it accepts both names everywhere.
 #[test]
 fn roles_get_their_new_names_wherever_one_can_stand() {
     let text = r##"<resources><clone id="c"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/><nvpair id="m2" name="target-role" value="Master"/></meta_attributes>
@@ -348,7 +348,7 @@ fn a_schema_is_raised_only_for_what_it_lacks() {
     assert_eq!(newest_feature(&configuration("pacemaker-3.0", "")), None);
 }
 
-/// What `cibadmin --upgrade` of Pacemaker 2.1.5 makes of a document of 2013.
+/// The expected result comes from `cibadmin --upgrade` of Pacemaker 2.1.5.
 #[test]
 fn a_document_of_2013_becomes_one_of_today() {
     let old = parse(
@@ -404,7 +404,7 @@ fn only_the_former_layers_below_pacemaker_are_dropped() {
     }
 }
 
-/// Not compared with Pacemaker: no version of today reads this schema.
+/// The expected result does not come from Pacemaker, because no current version reads this schema.
 #[test]
 fn a_configuration_of_heartbeat_2_keeps_all_that_it_says() {
     let old = r#"<cib SCHEMA epoch="5" num_updates="3" admin_epoch="0" have_quorum="true" generated="true"><configuration>
@@ -432,7 +432,8 @@ fn a_configuration_of_heartbeat_2_keeps_all_that_it_says() {
     .unwrap();
     for schema in ["", "validate-with=\"pacemaker-0.6\"", "validate-with=\"transitional-0.6\""] {
         let mut new = to_current(&parse(&old.replace("SCHEMA", schema)).unwrap()).unwrap();
-        // a difference in the order of attributes is one, too
+        // Move `validate-with` to the end, because the diff also reports differences in attribute
+        // order.
         let schema_now = new.unset("validate-with").unwrap();
         new.set("validate-with", schema_now);
         assert_eq!(

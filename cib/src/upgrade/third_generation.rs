@@ -1,4 +1,4 @@
-//! What schemas before 3.0 call otherwise, have in another place, or still have.
+//! Converts the settings that schema 3.0 renamed, moved or removed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,11 +7,11 @@ use crate::tree::{Content, Element};
 
 use super::access_lists;
 
-/// Options of an operation that used to stand among the parameters of its agent.
+/// The operation options that older schemas allowed in `instance_attributes`.
 const OPERATION_OPTIONS: [&str; 7] =
     ["timeout", "start-delay", "interval-origin", "enabled", "record-pending", "role", "on-fail"];
 
-/// Converts a configuration of a schema before 3.0.
+/// Converts a configuration from a schema before 3.0.
 pub(super) fn convert(configuration: &mut Element) {
     let references = References::of(configuration);
     cluster_options(configuration, &references);
@@ -34,12 +34,12 @@ pub(super) fn convert(configuration: &mut Element) {
     access_lists::convert(configuration);
 }
 
-/// What other elements refer to instead of repeating it.
+/// An index of the `id-ref` references in a configuration.
 #[derive(Default)]
 struct References {
-    /// Ids that something refers to.
+    /// The referenced IDs.
     used: BTreeSet<String>,
-    /// The sets and pairs that are referred to.
+    /// The referenced elements, by ID.
     targets: BTreeMap<String, Element>,
 }
 
@@ -58,13 +58,13 @@ impl References {
         Self { used, targets }
     }
 
-    /// Returns the name of a pair, which may be that of the pair it refers to.
+    /// Returns the name of an `nvpair`, following its `id-ref` if it has one.
     fn name<'a>(&'a self, pair: &'a Element) -> &'a str {
         let target = pair.get("id-ref").and_then(|id| self.targets.get(id));
         target.unwrap_or(pair).get("name").unwrap_or_default()
     }
 
-    /// Drops the sets that the conversion has emptied, unless something refers to them.
+    /// Removes the empty sets of the given kind, unless they are referenced.
     fn drop_emptied(&self, parent: &mut Element, kind: &str) {
         parent.retain_children(|set| {
             set.name() != kind
@@ -75,7 +75,7 @@ impl References {
     }
 }
 
-/// Takes the pairs out of a set for which `is_it` holds.
+/// Removes and returns the `nvpair` elements that match the predicate.
 pub(super) fn take_pairs(set: &mut Element, is_it: impl Fn(&Element) -> bool) -> Vec<Arc<Element>> {
     if !set.children().any(|child| child.name() == "nvpair" && is_it(child)) {
         return Vec::new(); // nothing is copied that stays as it is
@@ -91,14 +91,14 @@ pub(super) fn take_pairs(set: &mut Element, is_it: impl Fn(&Element) -> bool) ->
     taken
 }
 
-/// Makes a set of options for pairs from another set, with the rule and score of that one.
+/// Creates a `meta_attributes` set that contains `pairs` and has the rule and score of `old`.
 fn set_like(old: &Element, id: String, pairs: Vec<Arc<Element>>) -> Element {
     let mut new = Element::new("meta_attributes");
     if let Some(score) = old.get("score") {
         new.set("score", score);
     }
     if let Some(rule) = old.child("rule") {
-        // both may stay, and ids are unique
+        // Give the copied rule new IDs, because the original may remain.
         let mut holder = Element::new("holder").with_child(rule.clone());
         super::walk(&mut holder, &mut |element| {
             if let Some(old) = element.id().map(str::to_owned) {
@@ -115,16 +115,17 @@ fn set_like(old: &Element, id: String, pairs: Vec<Arc<Element>>) -> Element {
     new.with("id", id)
 }
 
-/// What becomes of an old cluster option.
+/// The conversion that an upgrade applies to a cluster option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// It has this name today.
+    /// The option is unchanged.
     Keep,
-    /// It has another name today.
+    /// The option gets the given name.
     Rename(&'static str),
-    /// It is gone.
+    /// The option is removed.
     Drop,
-    /// It is a default in `rsc_defaults` or `op_defaults`, with this name.
+    /// The option moves to the given section (`rsc_defaults` or `op_defaults`) under the given
+    /// name.
     Default(&'static str, &'static str),
 }
 
@@ -161,7 +162,8 @@ pub(super) fn fate_of_option(name: &str) -> Fate {
     }
 }
 
-/// Tells whether this names what lay below Pacemaker before corosync: no later schema allows it.
+/// Returns `true` if the pair sets `cluster-infrastructure` to a legacy stack that later schemas
+/// reject.
 fn is_former_infrastructure(pair: &Element) -> bool {
     let value = pair.get("value").unwrap_or_default();
     pair.get("name") == Some("cluster-infrastructure")
@@ -210,8 +212,8 @@ fn cluster_options(configuration: &mut Element, references: &References) {
     }
 }
 
-/// Returns `true` if a pair sets a failure stickiness of this name, also with underscores, to `-INFINITY`. No other
-/// value has an equivalent today.
+/// Returns `true` if the pair sets the failure stickiness option `name` to `-INFINITY`, the only
+/// value with a current equivalent. The spelling with underscores also matches.
 fn moves_at_first_failure(pair: &Element, name: &str) -> bool {
     pair.get("value") == Some("-INFINITY")
         && pair.get("name").is_some_and(|own| own.replace('_', "-") == name)
@@ -222,7 +224,8 @@ fn make_migration_threshold(pair: &mut Element) {
     pair.set("value", "1");
 }
 
-/// Adds a default, given as a set that holds only it, unless there is one with its name.
+/// Adds a resource or operation default unless one with the same name exists. `set` contains only
+/// that default.
 fn add_default(configuration: &mut Element, section: &str, set: Element) {
     let defaults = configuration.child_or_insert(section);
     let Some(pair) = set.child("nvpair") else { return };
@@ -242,7 +245,8 @@ fn add_default(configuration: &mut Element, section: &str, set: Element) {
     }
 }
 
-/// Adds a pair to the first set of options that holds always, or to a new one with this id.
+/// Adds a pair to the first unconditional `meta_attributes` set. If there is none, creates a set
+/// with this ID.
 fn add_option(parent: &mut Element, pair: impl Into<Arc<Element>>, id: String) {
     let set = parent.children_mut().find(|set| is_plain(set));
     match set {
@@ -251,7 +255,7 @@ fn add_option(parent: &mut Element, pair: impl Into<Arc<Element>>, id: String) {
     }
 }
 
-/// Tells whether this is a set of options that holds always.
+/// Returns `true` for a `meta_attributes` set that has no rule and is not a reference.
 fn is_plain(set: &Element) -> bool {
     set.name() == "meta_attributes" && set.get("id-ref").is_none() && set.child("rule").is_none()
 }
@@ -297,8 +301,8 @@ fn resource(primitive: &mut Element, references: &References) {
     }
 }
 
-/// Gives the options of an operation their place, and returns what the resource requires to start
-/// or be promoted, as a set of its options.
+/// Moves an operation's options to its `meta_attributes`. For start and promote operations, returns
+/// any `requires` option as a set for the resource.
 fn operation_options(operation: &mut Element, references: &References) -> Option<Element> {
     let id = operation.id().unwrap_or_default().to_owned();
     let starts = matches!(operation.get("name"), Some("start" | "promote"));
@@ -347,7 +351,7 @@ fn operation_options(operation: &mut Element, references: &References) -> Option
     requires.filter(|_| starts)
 }
 
-/// Copies pairs of a set that an operation refers to, with ids of their own.
+/// Copies the matching pairs of a set that an operation references, and gives the copies new IDs.
 fn copies(set: &Element, operation: &str, is_it: impl Fn(&Element) -> bool) -> Vec<Arc<Element>> {
     let copy = |pair: &Element| match pair.id() {
         Some(id) => Arc::new(pair.clone().with("id", format!("_2TO3_{operation}-{id}"))),
@@ -356,7 +360,8 @@ fn copies(set: &Element, operation: &str, is_it: impl Fn(&Element) -> bool) -> V
     set.children_named("nvpair").filter(|pair| is_it(pair)).map(copy).collect()
 }
 
-/// Isolation in containers is gone; what needs it must not run without it.
+/// Replaces the removed container isolation options with `target-role=Stopped`, so that the
+/// resource does not run without isolation.
 fn meta_attributes(set: &mut Element) {
     let is_isolation = |pair: &Element| {
         matches!(

@@ -1,9 +1,9 @@
-//! The grammar of documents, read from `grammar.txt` once.
+//! The CIB grammar, parsed once from `grammar.txt`.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
-/// How often a child may stand below its parent.
+/// The number of times that a child element may occur.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Count {
     One,
@@ -12,24 +12,24 @@ pub(super) enum Count {
     AtLeastOne,
 }
 
-/// What values an attribute takes.
+/// The type of an attribute value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Text,
-    /// An id that no other element has.
+    /// A unique ID.
     Id,
-    /// An id that some element has.
+    /// A reference to an existing ID.
     Reference,
-    /// A whole number from 0.
+    /// A non-negative integer.
     Number,
-    /// A whole number from 1.
+    /// A positive integer.
     Positive,
     Score,
-    /// Ports from one to another, `8000-8100`.
+    /// A port or a port range, such as `8000-8100`.
     Ports,
-    /// Names with commas between.
+    /// A comma-separated list of names.
     Names,
-    /// One of a list of words.
+    /// One of the given keywords.
     OneOf(&'static [&'static str]),
 }
 
@@ -40,7 +40,7 @@ pub(super) struct Attribute {
     pub(super) required: bool,
 }
 
-/// What one element may hold.
+/// The attributes and children allowed for an element.
 #[derive(Debug, Default)]
 pub(super) struct Rule {
     pub(super) attributes: Vec<Attribute>,
@@ -49,7 +49,6 @@ pub(super) struct Rule {
 
 pub(super) type Grammar = BTreeMap<&'static str, Rule>;
 
-/// Returns the grammar.
 pub(super) fn grammar() -> &'static Grammar {
     static GRAMMAR: OnceLock<Grammar> = OnceLock::new();
     GRAMMAR.get_or_init(|| read(include_str!("grammar.txt")))
@@ -74,7 +73,7 @@ fn read(text: &'static str) -> Grammar {
             "=" => {
                 let name = current.trim_start_matches("kind ");
                 kinds.insert(name, Vec::leak(words.collect()));
-                // the entry above is only made by or_default
+                // This arm does not use `rule`, so no grammar entry is created.
             }
             "@" => rule.or_default().attributes.extend(words.map(|word| attribute(word, &kinds))),
             ">" => rule.or_default().children.extend(words.map(child)),

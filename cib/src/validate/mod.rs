@@ -1,8 +1,8 @@
-//! Whether a document says something sensible, and if not, what, where, and what was meant.
+//! Validates a CIB and reports each problem with its location and a suggested fix.
 //!
-//! The grammar in `grammar.txt` says which elements and attributes may stand where; the rules
-//! that a grammar can't tell are in `special.rs`. One grammar holds for all schemas that
-//! `validate-with` may name: what an older one lacked is not refused.
+//! `grammar.txt` defines the allowed elements and attributes. `special.rs` has the rules that the
+//! grammar cannot express. One grammar covers all schemas, so newer features are accepted under an
+//! older `validate-with`.
 
 mod grammar;
 mod sense;
@@ -20,28 +20,27 @@ use grammar::{Attribute, Count, Kind, Rule, grammar};
 
 pub use sense::sense;
 
-/// How bad a finding is.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// The document is used all the same.
+    /// The CIB is still accepted.
     Warning,
-    /// The document is refused.
+    /// The CIB is rejected.
     Error,
 }
 
-/// One thing that is wrong.
+/// A validation error or warning.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// How bad it is.
     pub level: Level,
-    /// The line of the element; 0 when it did not come from a text.
+    /// The element's source line, or 0 if the element was not parsed from text.
     pub line: u32,
-    /// What is wrong, in one sentence.
+    /// A one-sentence description of the problem.
     pub text: String,
 }
 
 impl Finding {
-    /// Returns what is wrong, without the line.
+    /// Returns the description without the line number.
     pub fn what(&self) -> String {
         self.text.clone()
     }
@@ -56,7 +55,7 @@ impl fmt::Display for Finding {
     }
 }
 
-/// Schemas that `validate-with` may name, oldest first.
+/// The valid values of `validate-with`, oldest first.
 pub const SCHEMAS: [&str; 33] = [
     "pacemaker-0.6",
     "pacemaker-0.7",
@@ -93,9 +92,9 @@ pub const SCHEMAS: [&str; 33] = [
     "none",
 ];
 
-/// Returns everything that is wrong, in document order.
+/// Returns all errors and warnings in document order.
 ///
-/// A document of a schema before 3.0 is looked at as what it becomes when it is upgraded.
+/// A CIB with a schema before 3.0 is upgraded in memory before validation.
 pub fn check(document: &Element) -> Vec<Finding> {
     match upgrade::to_third_generation(document) {
         Ok(upgraded) => check_current(&upgraded),
@@ -106,7 +105,7 @@ pub fn check(document: &Element) -> Vec<Finding> {
 fn check_current(document: &Element) -> Vec<Finding> {
     let mut findings = Vec::new();
     if document.get("validate-with") == Some("none") {
-        // no schema allows what is no XML
+        // Characters that XML cannot represent are errors even if validation is disabled.
         for element in document.descendants() {
             findings
                 .extend(element.attributes().filter_map(|(name, v)| unwritable(element, name, v)));
@@ -132,7 +131,7 @@ fn check_current(document: &Element) -> Vec<Finding> {
     checker.findings
 }
 
-/// Complains of a value that no XML file can hold.
+/// Returns an error finding if the value contains a character that XML cannot represent.
 fn unwritable(element: &Element, name: &str, value: &str) -> Option<Finding> {
     xml::has_unwritable(value).then(|| Finding {
         level: Level::Error,
@@ -144,12 +143,12 @@ fn unwritable(element: &Element, name: &str, value: &str) -> Option<Finding> {
     })
 }
 
-/// Returns what makes a document invalid, in document order.
+/// Returns the validation errors in document order, without warnings.
 pub fn errors(document: &Element) -> Vec<Finding> {
     check(document).into_iter().filter(|finding| finding.level == Level::Error).collect()
 }
 
-/// Collects the ids that references may name.
+/// Returns the IDs that are valid reference targets.
 fn ids(document: &Element) -> BTreeSet<&str> {
     let Some(configuration) = document.child("configuration") else { return BTreeSet::new() };
     configuration
@@ -164,7 +163,7 @@ fn ids(document: &Element) -> BTreeSet<&str> {
         .collect()
 }
 
-/// Names an element as its author would find it.
+/// Formats an element's name and ID for a message.
 fn describe(element: &Element) -> String {
     match element.id() {
         Some(id) => format!("<{} id=\"{id}\">", element.name()),
@@ -174,7 +173,7 @@ fn describe(element: &Element) -> String {
 
 struct Checker<'a> {
     ids: BTreeSet<&'a str>,
-    /// Which line has taken an id.
+    /// The first element seen with each ID.
     taken: BTreeMap<&'a str, &'a Element>,
     findings: Vec<Finding>,
 }
@@ -248,7 +247,8 @@ impl<'a> Checker<'a> {
 
     fn value(&mut self, element: &'a Element, attribute: &Attribute, value: &'a str) {
         let wanted = match attribute.kind {
-            // numbers, ids and words have no control characters
+            // Only free text needs this check, because the other types already exclude control
+            // characters.
             Kind::Text => return self.findings.extend(unwritable(element, attribute.name, value)),
             Kind::Id => return self.id(element, value),
             Kind::Reference => {
@@ -418,7 +418,7 @@ fn is_names(text: &str) -> bool {
     })
 }
 
-/// As XML has it: a name without colons.
+/// Returns `true` if `text` is a valid XML ID, which is an XML name without colons.
 fn is_id(text: &str) -> bool {
     let text = text.trim();
     let mut chars = text.chars();

@@ -1,4 +1,4 @@
-//! Mistakes in documents that are valid: what is said makes no sense, or not what was meant.
+//! Semantic checks for CIBs that conform to the schema.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use crate::tree::Element;
 
 use super::{Finding, Level, describe};
 
-/// Returns what makes no sense in a valid document, in document order.
+/// Returns the semantic errors and warnings of a schema-valid CIB, in document order.
 pub fn sense(document: &Element) -> Vec<Finding> {
     let Some(configuration) = document.child("configuration") else { return Vec::new() };
     let mut sense = Sense { configuration, findings: Vec::new() };
@@ -20,7 +20,7 @@ pub fn sense(document: &Element) -> Vec<Finding> {
     sense.findings
 }
 
-/// Cluster options that are yes or no.
+/// The cluster options with boolean values.
 const BOOLEAN_OPTIONS: [&str; 13] = [
     "concurrent-fencing",
     "enable-acl",
@@ -42,7 +42,7 @@ struct Sense<'a> {
     findings: Vec<Finding>,
 }
 
-/// Finds a value in one of an element's own sets of one kind.
+/// Returns the `nvpair` called `name` and its value, searching the element's children named `set`.
 fn value_of<'a>(element: &'a Element, set: &str, name: &str) -> Option<(&'a Element, &'a str)> {
     element
         .children()
@@ -131,7 +131,7 @@ impl<'a> Sense<'a> {
             })
             .flat_map(|clone| clone.descendants())
             .chain(
-                // what a bundle holds is promotable when the bundle says so
+                // A resource in a bundle may be promotable, depending on the bundle's settings.
                 resources.iter().filter(|r| r.name() == "bundle").flat_map(|b| b.descendants()),
             )
             .filter_map(Element::id)
@@ -198,7 +198,8 @@ impl<'a> Sense<'a> {
         }
     }
 
-    /// Reads a span of time, and warns when it is none or another one than it seems.
+    /// Parses a duration attribute. Warns if the value is invalid or is not interpreted exactly as
+    /// written.
     fn span(&mut self, operation: &Element, name: &str) -> Option<Interval> {
         let written = operation.get(name).unwrap_or_default();
         let read = written.parse::<Interval>().ok();
@@ -278,7 +279,7 @@ impl<'a> Sense<'a> {
         self.say(Level::Error, element, text);
     }
 
-    /// Names of cluster nodes, and of what runs as a remote or guest node.
+    /// Returns the names of all cluster, remote and guest nodes.
     fn node_names(&self) -> BTreeSet<&'a str> {
         let nodes = self.configuration.child("nodes").into_iter().flat_map(Element::children);
         let remote = self.all_resources().filter_map(|resource| {

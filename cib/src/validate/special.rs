@@ -1,10 +1,10 @@
-//! Rules about attributes that exclude or need each other, one function an element.
+//! Validation rules for attributes that exclude or require each other.
 
 use crate::tree::Element;
 
 use super::describe;
 
-/// Returns what is wrong with the element beyond its grammar.
+/// Returns the element's violations of rules that the grammar cannot express.
 pub(super) fn check(element: &Element) -> Vec<String> {
     let mut wrong = Wrong { element, texts: Vec::new() };
     match element.name() {
@@ -79,7 +79,7 @@ impl Wrong<'_> {
         }
     }
 
-    /// Exactly one of some attributes and some children must be there.
+    /// Requires exactly one of the given attributes and children.
     fn exactly_one(&mut self, attributes: &[&str], children: &[&str]) {
         let found = attributes.iter().filter(|a| self.has(a)).count()
             + children.iter().filter(|c| self.element.child(c).is_some()).count();
@@ -184,7 +184,7 @@ impl Wrong<'_> {
         }
     }
 
-    /// Either both attributes or sets.
+    /// Requires either both attributes or a `resource_set` child.
     fn two_or_sets(&mut self, one: &str, other: &str) {
         let sets = self.element.child("resource_set").is_some();
         for name in [one, other] {

@@ -1,4 +1,4 @@
-//! What is refused, and in which words.
+//! Tests for validation errors and their messages.
 
 use proptest::prelude::*;
 
@@ -21,7 +21,7 @@ const GOOD: &str = r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="
 <status><anything goes="here"/></status>
 </cib>"#;
 
-/// Changes one thing in a good document and asserts what is said of it.
+/// Replaces `from` with `to` in a valid CIB and asserts the resulting error messages.
 fn check_change(from: &str, to: &str, expected: &str) {
     assert!(GOOD.contains(from), "{from}");
     let findings = errors(&parse(&GOOD.replacen(from, to, 1)).unwrap());

@@ -1,9 +1,8 @@
-//! Every key of corosync.conf(5) and votequorum(5) with every value that they allow: a file that
-//! corosync takes must start a node here.
+//! Tests that every key and value documented in corosync.conf(5) and votequorum(5) is accepted.
 
 use super::load;
 
-/// Section, key, and its values between bars; numbers stand for any other one.
+/// The test cases, as (section, key, values separated by `|`). Numeric values are samples.
 const DOCUMENTED: &[(&str, &str, &str)] = &[
     ("totem", "version", "2"),
     ("totem", "clear_node_high_bit", "yes|no"),
@@ -97,7 +96,7 @@ const DOCUMENTED: &[(&str, &str, &str)] = &[
     ("nozzle", "macaddr", "54:54:12:24:12:12"),
 ];
 
-/// Writes a file of three nodes with one more line in a section.
+/// Builds a three-node configuration with `line` added to `section`.
 fn file(section: &str, line: &str) -> String {
     let more = |name: &str| if name == section { line } else { "" };
     let top = match section {

@@ -1,4 +1,4 @@
-//! What is read from a corosync.conf, and what is refused.
+//! Tests for reading and rejecting `corosync.conf` files.
 
 use super::*;
 

@@ -1,11 +1,11 @@
-//! Transient node attributes: every member holds all of them, and the last writer wins.
+//! Replicates transient node attributes to all members. The last writer wins.
 //!
-//! Sans-io. "Last" is by Lamport time and then by the writer's number, so that all members agree
-//! whatever order the changes reach them in. An attribute belongs to a boot of its node: another
-//! boot clears it. A member that comes (or comes back) gets all values from each of the others.
+//! This module performs no I/O. Writes are ordered by Lamport time and then by the writer's node
+//! ID, so all members converge regardless of delivery order. A node's attributes are cleared when
+//! it reboots. A joining member receives all values from every other member.
 //!
-//! Order against operation results: what an agent sets while it runs is broadcast before its
-//! result is reported, since both go over the same ordered channel to the DC.
+//! An attribute that an agent sets reaches the DC before the agent's result, because both use the
+//! same ordered channel.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,107 +13,102 @@ use serde::{Deserialize, Serialize};
 
 use model::{BootId, Incarnation, Monotonic, NodeId, View};
 
-/// When a value was written, and by whom: compared in this order.
+/// The version of an attribute value, ordered by time and then by author.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Stamp {
-    /// Lamport time.
+    /// The Lamport time of the write.
     pub time: u64,
-    /// The member that wrote it; 0 in none.
+    /// The ID of the node that wrote the value, or 0 in the default stamp.
     pub author: u32,
 }
 
-/// A value as members tell each other.
+/// An attribute update, as exchanged between members.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AttributeChange {
-    /// Whose attribute.
+    /// The node that the attribute belongs to.
     pub node: NodeId,
-    /// In which boot of that node, if the writer knew one.
+    /// The boot of that node to which the value applies, if the writer knew it.
     pub boot: Option<BootId>,
-    /// The attribute set it is to stand in (`-s`), if not the usual one.
+    /// The attribute set (`-s`), or `None` for the default set.
     pub set: Option<String>,
-    /// Its name.
     pub name: String,
-    /// Its value; none = taken away.
+    /// The new value, or `None` if the attribute was deleted.
     pub value: Option<String>,
-    /// Milliseconds that further changes are waited for before the document shows it.
+    /// The time to wait for further changes before the value is written to the CIB, in
+    /// milliseconds.
     pub dampening_ms: u64,
-    /// Kept from the document.
+    /// `true` if the attribute is never written to the CIB.
     pub private: bool,
-    /// When and by whom.
+    /// The version, which orders concurrent writes.
     pub stamp: Stamp,
 }
 
-/// What a client asks.
+/// A client's request to set or delete an attribute.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetAttribute {
-    /// Whose attribute.
+    /// The node that the attribute belongs to.
     pub node: NodeId,
-    /// The attribute set (`-s`), if not the usual one.
+    /// The attribute set (`-s`), or `None` to keep the current or default set.
     pub set: Option<String>,
-    /// Its name.
     pub name: String,
-    /// Its value, where `value++` and `value+=N` count up; none = take it away.
+    /// The new value, or `None` to delete the attribute. `value++` and `value+=N` increment the
+    /// current value.
     pub value: Option<String>,
-    /// A new dampening in milliseconds; none = as before.
+    /// The new dampening in milliseconds, or `None` to keep the current one.
     pub dampening_ms: Option<u64>,
-    /// Keep it from the document; counts only when the attribute is new.
+    /// `true` to keep the attribute out of the CIB. This is ignored if the attribute already
+    /// exists.
     pub private: bool,
 }
 
-/// What happened.
+/// An input to the attribute store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// A client of this node asks for a change.
+    /// A local client requests a change.
     Set(SetAttribute),
-    /// Another member told of changes.
+    /// Another member sent changes.
     Received(Vec<AttributeChange>),
-    /// Who is here now.
+    /// The membership changed.
     View(View),
-    /// Time passed.
+    /// A timer expired.
     Tick,
 }
 
-/// What must now be done.
+/// An action that the caller of the attribute store must perform.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Tell all other members.
+    /// Send these changes to all other members.
     Broadcast(Vec<AttributeChange>),
-    /// Tell one member (all there is, since it is new here).
-    Send {
-        /// Whom.
-        to: NodeId,
-        /// What.
-        changes: Vec<AttributeChange>,
-    },
-    /// A value differs now, after its dampening: tell the controller (`Event::Attribute`).
+    /// Send all known attributes to a member that has just joined.
+    Send { to: NodeId, changes: Vec<AttributeChange> },
+    /// Pass this change to the controller as `Event::Attribute`. Its dampening has expired.
     Changed(Changed),
 }
 
-/// A value that differs now.
+/// An attribute change that is reported to the controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Changed {
-    /// Whose attribute.
+    /// The node that the attribute belongs to.
     pub node: NodeId,
-    /// The attribute set, if not the usual one.
+    /// The attribute set, or `None` for the default set.
     pub set: Option<String>,
-    /// Its name.
     pub name: String,
-    /// Its value; none = gone.
+    /// The new value, or `None` if the attribute was deleted.
     pub value: Option<String>,
 }
 
 #[derive(Clone, Debug)]
 struct Slot {
     latest: AttributeChange,
-    /// What the controller was told last.
+    /// The value last reported to the controller.
     shown: Option<String>,
-    /// When it is to be told of the latest.
+    /// The time at which the dampening expires and `latest` is reported.
     due: Option<Monotonic>,
 }
 
-/// All attributes of all nodes, as one member knows them.
+/// One member's replica of the transient attributes of all nodes.
 #[derive(Clone, Debug)]
 pub struct Attributes {
     me: NodeId,
@@ -121,15 +116,17 @@ pub struct Attributes {
     revision: u64,
     slots: BTreeMap<(NodeId, String), Slot>,
     boots: BTreeMap<NodeId, BootId>,
-    /// What was told of a boot that is not the one known here: of an earlier one, or of one that
-    /// the teller has seen before this member. The next view tells which.
+    /// Changes whose boot ID differs from the one known here. They are either stale or from a boot
+    /// that this member has not seen yet. The next membership view decides.
     early: BTreeMap<(NodeId, String), AttributeChange>,
     members: BTreeMap<NodeId, (BootId, Incarnation)>,
 }
 
 impl Attributes {
-    /// Makes a member that knows of no attribute. What it writes before it has heard the others must
-    /// outlive what its former incarnations wrote: `since` is a time that each incarnation begins later.
+    /// Creates an empty attribute store.
+    ///
+    /// `since` is the initial Lamport time and must increase with each daemon restart. This makes
+    /// early writes supersede those made before the restart.
     pub fn new(me: NodeId, since: u64) -> Self {
         Self {
             me,
@@ -142,18 +139,18 @@ impl Attributes {
         }
     }
 
-    /// Returns a value as it was written last, dampened or not.
+    /// Returns the latest value of an attribute, even if its dampening has not expired.
     pub fn get(&self, node: NodeId, name: &str) -> Option<&str> {
         self.slots.get(&(node, name.to_owned()))?.latest.value.as_deref()
     }
 
-    /// Returns all values there are, by node and name.
+    /// Returns all existing attributes, ordered by node and name.
     pub fn all(&self) -> impl Iterator<Item = &AttributeChange> {
         self.slots.values().map(|slot| &slot.latest).filter(|latest| latest.value.is_some())
     }
 
-    /// Returns all that is known, also that a value was taken away: for a member that may have older
-    /// ones.
+    /// Returns all attributes, including deleted ones, for synchronizing a member that may have
+    /// stale values.
     pub fn everything(&self) -> impl Iterator<Item = &AttributeChange> {
         self.slots.values().map(|slot| &slot.latest)
     }
@@ -163,12 +160,12 @@ impl Attributes {
         self.revision
     }
 
-    /// Returns when a `Tick` is next needed.
+    /// Returns the time at which the next `Tick` is needed.
     pub fn next_deadline(&self) -> Option<Monotonic> {
         self.slots.values().filter_map(|slot| slot.due).min()
     }
 
-    /// Advances by one event and appends what the caller must now do to `out`.
+    /// Processes one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Monotonic, event: Event, out: &mut Vec<Effect>) {
         match event {
             Event::Set(request) => {
@@ -243,13 +240,17 @@ impl Attributes {
             slot.due = None;
             show(slot, out);
         } else if slot.due.is_none() {
-            // bounded from the first change on, so that a value that never rests is shown, too
+            // Do not extend a running timer, or a constantly changing value would never be
+            // reported.
             slot.due = Some(now + slot.latest.dampening_ms);
         }
     }
 
-    /// Shows what has been waited for. Of one attribute that is on all nodes: a cable that several
-    /// nodes miss must not move a resource to one that is about to notice it, too.
+    /// Reports the changes whose dampening has expired.
+    ///
+    /// Pending changes of the same attribute on other nodes are reported too. Otherwise a network
+    /// failure that affects several nodes could move a resource to a node that is about to report
+    /// the same failure.
     fn show_due(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let is_due = |slot: &&Slot| slot.due.is_some_and(|due| due <= now);
         let due = self.slots.values().filter(is_due).map(|slot| slot.latest.name.clone());
@@ -285,8 +286,8 @@ impl Attributes {
         self.members = seen;
     }
 
-    /// Drops what was set in an earlier boot of a node. What was written while no boot was known
-    /// is taken to be meant for this one.
+    /// Deletes a node's attributes from other boots. Attributes without a boot ID are assigned to
+    /// the current boot.
     fn clear_other_boots(&mut self, node: NodeId, boot: BootId, out: &mut Vec<Effect>) {
         self.slots.retain(|(owner, _), slot| {
             if *owner != node {
@@ -317,8 +318,8 @@ fn show(slot: &mut Slot, out: &mut Vec<Effect>) {
     }));
 }
 
-/// Returns the value a request means: `value++` and `value+=N` count from the old one, within
-/// ±1,000,000, which is written INFINITY.
+/// Returns the value that a request sets. `value++` and `value+=N` add to the old value, saturating
+/// at ±1,000,000 (`INFINITY`).
 pub fn evaluate(request: &str, old: Option<&str>) -> String {
     let step = match request.strip_prefix("value") {
         Some("++") => Some(1),

@@ -1,14 +1,11 @@
-//! Carrying a plan out: what the runner lets begin becomes commands, and operations that are
-//! under way already are taken over instead of repeated.
+//! Executes a plan by turning its runnable actions into executor commands.
 //!
-//! Plans are made while operations of older ones still run. Since the scheduler sees those as
-//! under way (or, for what changes nothing until it ends, as not begun), its new plan contains
-//! them again where they still matter; here they are recognised by resource, action, interval and
-//! node, and their result counts for the new plan. What the new plan does not contain is taken out
-//! of the executor's queue, unless it has begun. A resource has one operation at a time on a node:
-//! the next one is sent when the result of the last is known.
+//! A new plan may contain operations that are still running from an older plan. They are matched by
+//! resource, action, interval and node, and their results count for the new plan. Queued starts
+//! that the new plan does not contain are withdrawn. Each resource has at most one non-recurring
+//! operation in flight per node.
 //!
-//! Two things must end before another plan is made, see [`Controller::must_finish_first`].
+//! Some operations must finish before the next plan is made. See [`Controller::must_finish_first`].
 
 use std::collections::BTreeMap;
 
@@ -32,17 +29,18 @@ use super::status::StatusChange;
 use super::task::Task;
 use super::waiting::{LONG_MS, Waiting};
 
-/// What is allowed on top of an operation's own timeout before its node is asked what became of
-/// it: waiting for its turn and the way there and back (`cluster-delay`).
+/// The grace period after an operation's timeout before its node is queried (`cluster-delay`). It
+/// allows for queueing and network delays.
 const CLUSTER_DELAY_MS: u64 = 60_000;
 
 impl Controller {
-    /// Tells whether the next plan must wait for what is under way.
+    /// Returns `true` if the next plan must wait for operations in flight.
     ///
-    /// The instances of a clone must hear what came of an operation, and only the plan that has the
-    /// operation can tell them. And the scheduler takes a promotion under way for a done one: what is
-    /// ordered behind it would begin too early. Nothing else is waited for, nor is a node that does not
-    /// answer, or an operation that was not sent yet.
+    /// There are two cases. Clone notifications must be sent by the plan that contains the
+    /// operation. A pending promotion must finish, because the scheduler treats it as complete and
+    /// would start dependent actions too early.
+    ///
+    /// Unresponsive nodes and unsent operations are not waited for.
     pub(super) fn must_finish_first(&self) -> bool {
         let answers = |node: NodeId| self.members.answers(node);
         let is_held = |action: &GraphAction| {
@@ -62,7 +60,8 @@ impl Controller {
         promotes || owes
     }
 
-    /// Sends what may begin, and notes when the plan is over.
+    /// Starts all runnable actions of the current transition, and completes the transition when
+    /// none remain.
     pub(super) fn carry_on(&mut self, now: Now, out: &mut Vec<Effect>) {
         let Some(mut transition) = self.transition.take() else { return };
         let limits = self.limits(&transition);
@@ -73,10 +72,11 @@ impl Controller {
             holds_starts && matches!(action.task, Task::Agent(Start | Promote))
         };
         let early_results = &mut transition.early_results;
-        // the scheduler orders no shutdown and no promotion after probes, so the probes are sent first
+        // The scheduler does not order shutdowns or promotions after probes, so postpone them until
+        // the probes are sent.
         let mut has_postponed = false;
-        // Until their probes end, the resources of a restarted executor look stopped. The plan may move
-        // other resources because of that, so their stops wait for the probes.
+        // The resources of a restarted executor appear stopped until they are probed. The plan may
+        // move other resources for that reason, so stops wait for those probes.
         let restarted = self.members.with_new_executor();
         let may_be_needless = |action: &GraphAction| {
             use AgentAction::{Demote, MigrateTo, Stop};
@@ -124,8 +124,8 @@ impl Controller {
         if let Some(unfencing) =
             circle.iter().find(|action| action.meta("stonith_action") == Some("on"))
         {
-            // The unfencing waits for the stop of a resource that is restarted for it. That stop may wait for a probe,
-            // and all probes wait for the unfencing.
+            // Break an ordering cycle. The unfencing waits for a resource to stop, that stop may
+            // wait for a probe, and all probes wait for the unfencing.
             transition.runner.release(unfencing.id);
             self.transition = Some(transition);
             return self.carry_on(now, out);
@@ -147,8 +147,8 @@ impl Controller {
         }
     }
 
-    /// Returns `true` if nothing may be started, because a stop or demotion is missing from the plan. Aborts the
-    /// plan once such an operation has ended or its node has stopped answering.
+    /// Returns `true` if starts must wait for a running stop or demotion that the plan does not
+    /// contain. Aborts the plan once that operation ends or its node becomes unresponsive.
     fn awaits_unplanned_stops(&self, transition: &mut Transition) -> bool {
         let is_over = |key: &OperationKey| {
             !self.in_flight.contains_key(key) || !self.members.answers(key.node)
@@ -161,7 +161,7 @@ impl Controller {
         !transition.unplanned_stops.is_empty()
     }
 
-    /// Returns `true` if a probe is under way on one of `nodes`.
+    /// Returns `true` if a probe is in flight on any of `nodes`.
     fn is_probing(&self, nodes: &[NodeId]) -> bool {
         self.in_flight.iter().any(|(key, _)| {
             nodes.contains(&key.node)
@@ -180,7 +180,7 @@ impl Controller {
     fn limits(&self, transition: &Transition) -> Limits {
         let told = transition.runner.graph().head_number("batch-limit");
         let told = told.and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0);
-        // what is for a node that is just joining (again) waits for its answer
+        // A limit of 0 holds back actions for a node until its join completes.
         let joins = |node: NodeId| self.members.get(node).is_some_and(MemberState::is_joining);
         let joining = self.view.members.values().filter(|member| joins(member.id));
         let node = joining.map(|member| (member.name.as_str().to_owned(), 0));
@@ -209,10 +209,12 @@ impl Controller {
             }
             (ActionKind::Cluster, Task::ClearFailCount) => self.clear_fail_count(now, action, out),
             (ActionKind::Cluster, Task::Shutdown) => match executing_node(action) {
-                // the scheduler takes a silent member for an empty one; that is nobody's word
+                // The scheduler assumes that an unresponsive member runs nothing. Do not rely on
+                // that.
                 Some(node) if !self.members.answers(node) => Began::Failed,
-                // A probe may find a resource that must be stopped or remembered. Any other operation may delay
-                // such a probe, or be missing from the history after a cleanup or a restart of the executor.
+                // Wait for all operations on the node. A probe may find a resource that must be
+                // stopped or recorded. Other operations may delay such a probe, or be missing from
+                // the history after a cleanup or an executor restart.
                 Some(node) if self.has_operation_on(node) => Began::NotYet,
                 Some(node) => {
                     self.let_go(now, node, status, out);
@@ -237,14 +239,15 @@ impl Controller {
         else {
             return Began::Failed;
         };
-        // such a command goes to a boot only after the log says that resources may run there
+        // A resource may be activated only after the replicated log records the node's current boot
+        // as active. A coordinator cannot write that record.
         let starts = !key.is_cancellation && key.operation.may_activate();
         let unrecorded = self.ignores_missing_quorum();
         if self.duty() == Duty::Coordinator && starts && !unrecorded {
             return Began::Failed;
         }
-        // what another one follows is not the end of the matter: the plan means one after that; what
-        // was withdrawn may never begin; and each notification says something of its own
+        // Reuse an operation in flight unless another one follows it, it was withdrawn, or it is a
+        // notification.
         let repeats =
             |o: &&mut InFlight| !o.followed && !o.withdrawn && !key.is(&AgentAction::Notify);
         if let Some(under_way) = self.in_flight.get_mut(&key).filter(repeats) {
@@ -259,7 +262,8 @@ impl Controller {
         if starts && resource.class != "stonith" && self.unknown_members().next().is_some() {
             return Began::NotYet;
         }
-        // Without fencing nothing else keeps a start from overtaking a node that is about to join.
+        // Without fencing, only this wait prevents a start before a returning node has reported its
+        // resources.
         let listens = now.monotonic < self.listens_until && !self.config.options().fencing;
         if starts && listens && self.not_joined().next().is_some() {
             return Began::NotYet;
@@ -270,7 +274,7 @@ impl Controller {
         if key.is(&AgentAction::Promote) && self.is_being_probed(&key.resource) {
             return Began::NotYet;
         }
-        // what is sent now comes after whatever ended before
+        // The new operation supersedes all earlier results for this resource on this node.
         early_results.retain(|other, _| !other.is_for(key.node, &key.resource));
         if !self.members.get(key.node).is_some_and(MemberState::has_joined) {
             return Began::Failed;
@@ -305,7 +309,8 @@ impl Controller {
             operation: Some(Box::new(operation)),
             ..InFlight::new(transition_key, now.monotonic)
         };
-        // a coordinator that ignores quorum has no log to write down what may run there
+        // Hold back a start until the node's record is committed. A coordinator that ignores quorum
+        // cannot write records, so it sends immediately.
         if !starts || unrecorded || self.may_start(key.node) {
             self.send(now, key.node, &mut under_way, out);
         }
@@ -313,7 +318,8 @@ impl Controller {
         Began::InFlight
     }
 
-    /// Sends an operation and, where that matters, has the status section show it as under way.
+    /// Sends an operation to a node's executor, and records it as pending in the status section if
+    /// necessary.
     fn send(&mut self, now: Now, node: NodeId, under_way: &mut InFlight, out: &mut Vec<Effect>) {
         let Some(operation) = under_way.operation.as_deref().cloned() else { return };
         let patience = operation.timeout_ms + operation.start_delay_ms + CLUSTER_DELAY_MS;
@@ -326,13 +332,16 @@ impl Controller {
         self.command(node, out, |authority| ExecutorCommand::Execute { authority, operation });
     }
 
-    /// Tells whether an operation that runs once is under way for a resource on a node.
+    /// Returns `true` if a non-recurring operation is in flight for the resource on the node.
     fn is_busy(&self, node: NodeId, resource: &ResourceId) -> bool {
         self.in_flight.of(node, resource).any(|(key, _)| key.runs_once())
     }
 
-    /// Has nodes not begin the starts that the new plan does not want any more; one that has begun
-    /// goes on. Other operations are left alone: a plan may count on them without having them.
+    /// Cancels the queued starts that the new plan does not contain. A start that is already
+    /// running continues.
+    ///
+    /// Other operations are not cancelled, because a plan may depend on them without containing
+    /// them.
     pub(super) fn withdraw_unwanted(&mut self, out: &mut Vec<Effect>) {
         let Some(transition) = &self.transition else { return };
         let unwanted: Vec<OperationKey> = self
@@ -356,16 +365,19 @@ impl Controller {
         }
     }
 
-    /// An operation ended that was withdrawn, or did not even begin. The status section shows what did
-    /// not begin as under way, and only its node knows what was before: it is asked once for all.
+    /// Handles the end of a withdrawn operation.
+    ///
+    /// The status section may still show the operation as pending, and only its node knows the
+    /// previous state. The node's history is therefore requested once its last withdrawn operation
+    /// has ended.
     pub(super) fn withdrawal_ended(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         if !self.in_flight.iter().any(|(key, o)| key.node == node && o.withdrawn) {
             self.reconnected(now, node, out);
         }
     }
 
-    /// Has the status section show again what comes after an operation that has ended: as long as
-    /// that is under way, the older result is not how things stand.
+    /// Rewrites the pending entries of a resource after an earlier operation's result was recorded,
+    /// so that the result does not hide them.
     pub(super) fn show_what_follows(
         &mut self,
         node: NodeId,
@@ -382,7 +394,8 @@ impl Controller {
         }
     }
 
-    /// What recurs for a resource on a node ends there, without a result.
+    /// Drops the recurring operations in flight for a resource on a node. They will report no
+    /// result.
     pub(super) fn end_recurring(&mut self, node: NodeId, resource: &ResourceId) {
         let ended: Vec<OperationKey> = self
             .in_flight
@@ -396,7 +409,8 @@ impl Controller {
         }
     }
 
-    /// Has the status section show an operation as under way, where that matters.
+    /// Records an operation as pending in the status section if it can activate or promote the
+    /// resource.
     fn show_under_way(
         &mut self,
         now: Now,
@@ -440,7 +454,7 @@ impl Controller {
         Began::InFlight
     }
 
-    /// Sends what waited for the log to take a node's record.
+    /// Sends the operations that were waiting for the node's record to be committed.
     pub(super) fn send_held(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         if !self.may_start(node) {
             return;
@@ -453,7 +467,7 @@ impl Controller {
             .collect();
         for key in held {
             if let Some(mut under_way) = self.in_flight.remove(&key) {
-                // a plan that was broken off meanwhile begins nothing any more
+                // Do not send the operation if its plan was aborted in the meantime.
                 let bound = under_way.action.is_some()
                     && self.transition.as_ref().is_some_and(|t| t.runner.aborted().is_none());
                 if bound {
@@ -466,8 +480,7 @@ impl Controller {
         }
     }
 
-    /// Parts operations under way from the plan they were begun for; what was not sent yet is not
-    /// sent.
+    /// Detaches the operations in flight from their plan, and discards those not sent yet.
     pub(super) fn unbind_operations(&mut self) {
         self.in_flight.retain(|_, under_way| !under_way.is_held());
         for under_way in self.in_flight.values_mut() {
@@ -483,15 +496,15 @@ impl Controller {
         }
     }
 
-    /// An operation's node is gone, and its result with it.
+    /// Stops tracking an operation whose result will not arrive, and fails its action.
     pub(super) fn drop_operation(&mut self, key: &OperationKey) {
         if let Some(under_way) = self.in_flight.remove(key) {
             self.fail_action(under_way.action);
         }
     }
 
-    /// An operation has run that ends the recurring ones of its resource. The executor tells no result of
-    /// a run that it had to end for that.
+    /// Drops a resource's sent recurring operations after an operation that cancels them, such as a
+    /// stop. The executor reports no result for them.
     pub(super) fn forget_repeated(&mut self, node: NodeId, resource: &ResourceId) {
         let ended = |key: &OperationKey| key.operation.interval_ms > 0 && !key.is_cancellation;
         let keys: Vec<OperationKey> = self
@@ -505,16 +518,17 @@ impl Controller {
         }
     }
 
-    /// Handles the operations that should have ended long ago.
+    /// Handles overdue operations.
     pub(super) fn check_operations(&mut self, now: Now, out: &mut Vec<Effect>) {
         for key in self.in_flight.take_late(now.monotonic, CLUSTER_DELAY_MS) {
             self.operation_overdue(now, &key, out);
         }
     }
 
-    /// Takes over what a node says is under way there, and takes the results of what has ended.
-    /// `asked_at` is the number of the join it answers: of commands after that it knew nothing.
-    /// Returns how many operations were found that nobody here had sent.
+    /// Reconciles the operations in flight with the history that a node has reported.
+    ///
+    /// `asked_at` is the sequence number of the join request, so the history does not reflect later
+    /// commands. Returns the number of running operations that this controller had not sent.
     pub(super) fn take_in_operations(
         &mut self,
         now: Now,
@@ -529,12 +543,12 @@ impl Controller {
             let key = OperationKey::of_record(node, record);
             let known = sent.remove(&key).filter(|o| o.transition_key == record.transition_key);
             adopted += usize::from(known.is_none());
-            // the executor tells them in the order in which they run
+            // The executor lists operations in execution order.
             if record.interval_ms == 0 {
                 self.in_flight.note_followed(key.node, &key.resource);
             }
             let under_way = known.unwrap_or_else(|| InFlight {
-                // its timeout is not known here; its node is asked now and then
+                // The operation's timeout is unknown, so query its node periodically.
                 deadline: Some(now.monotonic + CLUSTER_DELAY_MS),
                 shown: history::pending_matters(&record.action).then(|| Box::new(record.clone())),
                 ..InFlight::new(record.transition_key.clone(), now.monotonic)
@@ -553,7 +567,7 @@ impl Controller {
         adopted
     }
 
-    /// Decides about an operation that was sent to a node, and of which the node says nothing.
+    /// Handles a tracked operation that is missing from its node's reported history.
     fn find_unheard(
         &mut self,
         now: Now,
@@ -568,11 +582,12 @@ impl Controller {
             self.show_under_way(now, key.node, &mut under_way, out);
             self.in_flight.insert(key, under_way);
         } else if under_way.operation.is_some() && under_way.action.is_some() {
-            // the command was lost on its way
+            // The command was lost, so send it again.
             self.send(now, key.node, &mut under_way, out);
             self.in_flight.insert(key, under_way);
         } else {
-            // a cancellation, or what no plan waits for any more: the history says how it is
+            // This is a cancellation, or no plan is waiting for it. Plan again from the reported
+            // history.
             self.fail_action(under_way.action);
             let (action, resource) = (&key.operation.action, &key.resource);
             let what = if key.is_cancellation { "the end of " } else { "" };
@@ -598,7 +613,7 @@ impl Controller {
             .collect()
     }
 
-    /// Sends an operation again that was refused for a number that had been used up.
+    /// Resends an operation that was rejected because its sequence number was too low.
     pub(super) fn send_again(&mut self, now: Now, key: &OperationKey, out: &mut Vec<Effect>) {
         let Some(mut under_way) = self.in_flight.remove(key) else { return };
         if under_way.operation.is_some() {
@@ -611,7 +626,8 @@ impl Controller {
     }
 }
 
-/// Returns the time limit of an operation. `pcmk_monitor_timeout` overrides that of a fence device's start or monitor.
+/// Returns the timeout of an operation. For the start or monitor of a fence device,
+/// `pcmk_monitor_timeout` takes precedence.
 fn timeout_ms(action: &GraphAction, key: &OperationKey) -> u64 {
     let is_device = action.resource.as_ref().is_some_and(|resource| resource.class == "stonith");
     let checks_device = is_device && (key.is(&AgentAction::Start) || key.is(&AgentAction::Monitor));

@@ -1,8 +1,8 @@
-//! The controller: what a node does as DC, as coordinator without quorum, and as a mere member.
+//! The controller's state machine for a DC, a coordinator without quorum and an ordinary member.
 //!
-//! Sans-io. All state is here; the duties are told apart by file: [`super::members`],
-//! [`super::planning`], [`super::carrying`], [`super::results`]. Whatever an event changed, what
-//! follows from it (asking for a plan, sending what may begin) happens once, at its end.
+//! This module performs no I/O and defines all controller state. The logic is in
+//! [`super::members`], [`super::planning`], [`super::carrying`] and [`super::results`]. Follow-up
+//! work, such as requesting a plan or sending commands, runs once after each event.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,16 +23,17 @@ use super::status::{StatusChange, StatusUpdate};
 use super::unresponsive::Treatment;
 use super::waiting::{self, Waiting};
 
-/// See the module.
+/// The state machine that joins nodes, requests plans and executes them.
 #[derive(Clone, Debug)]
 pub struct Controller {
     pub(super) identity: Identity,
     pub(super) mandate: Mandate,
     pub(super) view: View,
-    /// Whether this node has been on a side with quorum: others may be running what it runs.
+    /// `true` if this node has ever had quorum. After it loses quorum, other nodes may take over
+    /// its resources.
     pub(super) had_quorum: bool,
     pub(super) nodelist: BTreeMap<NodeId, NodeName>,
-    /// The watchdogs that reset their hosts without the others.
+    /// The watchdogs that members have reported. Each resets its host if the host becomes isolated.
     pub(super) watchdogs: BTreeMap<NodeId, Watchdog>,
     pub(super) config: Configuration,
     pub(super) records: Records,
@@ -45,14 +46,14 @@ pub struct Controller {
     pub(super) fencings: Fencings,
     /// The nodes that any member's fencer is fencing.
     pub(super) being_fenced: BTreeSet<NodeId>,
-    /// See [`Event::Listen`].
+    /// The end of the wait for missing nodes after quorum is regained. See [`Event::Listen`].
     pub(super) listens_until: Monotonic,
     pub(super) quarantines: Quarantines,
     pub(super) reunion: Reunion,
 }
 
 impl Controller {
-    /// Makes a controller that knows nothing and decides nothing.
+    /// Creates a controller that starts as an ordinary member with no cluster state.
     pub fn new(identity: Identity) -> Self {
         Self {
             identity,
@@ -77,7 +78,7 @@ impl Controller {
         }
     }
 
-    /// Advances by one event and appends what the caller must now do to `out`.
+    /// Processes one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Now, event: Event, out: &mut Vec<Effect>) {
         match event {
             Event::Nodelist(nodelist) => self.nodelist = nodelist,
@@ -122,7 +123,8 @@ impl Controller {
         self.proceed(now, out);
     }
 
-    /// Does what follows from the state as it is now: timers, wishes, plans, actions.
+    /// Runs the follow-up work after an event: checks timers, updates the configuration, requests
+    /// plans and starts actions.
     fn proceed(&mut self, now: Now, out: &mut Vec<Effect>) {
         if !self.decides() {
             return;
@@ -139,7 +141,7 @@ impl Controller {
         self.carry_on(now, out);
     }
 
-    /// Returns when a `Tick` is next needed.
+    /// Returns the time at which the next `Tick` is needed.
     pub fn next_deadline(&self) -> Option<Monotonic> {
         if !self.decides() {
             return None;
@@ -154,22 +156,23 @@ impl Controller {
             .min()
     }
 
-    /// Returns the `<status>` element, which every member has the same.
+    /// Returns the `<status>` element, which is replicated to all members.
     pub fn status(&self) -> &Arc<Element> {
         self.section.element()
     }
 
-    /// Returns the whole status section as an update, for a member that comes or lost its place.
+    /// Returns the whole status section as an update, for a member that has joined or missed an
+    /// update.
     pub fn snapshot(&self) -> StatusUpdate {
         self.section.snapshot()
     }
 
-    /// Returns what this node decides at the moment.
+    /// Returns this node's current role.
     pub fn duty(&self) -> Duty {
         self.mandate.duty()
     }
 
-    /// Tells whether nothing is under way and nothing is wanted.
+    /// Returns `true` if no plan, operation or fencing is in progress or pending.
     pub fn is_idle(&self) -> bool {
         self.transition.is_none()
             && self.in_flight.is_empty()
@@ -177,8 +180,8 @@ impl Controller {
             && self.planning.is_idle()
     }
 
-    /// Returns what is waited for, or isn't as it should be, and why. The node that decides knows all
-    /// of it, the others what the status section shows.
+    /// Returns the conditions that the cluster is waiting for, and current problems. A node that is
+    /// neither DC nor coordinator reports only the pending operations in the status section.
     pub fn waiting(&self, now: Now) -> Vec<Waiting> {
         if !self.decides() {
             return waiting::seen_from_afar(self.section.pending(), now.wall);
@@ -239,7 +242,8 @@ impl Controller {
             .leaving()
             .map(|node| (self.name(node), self.not_stopped(node)))
             .partition(|(_, stuck)| !stuck.is_empty());
-        // a reader that shows one sentence shows the one that asks for something
+        // List stuck nodes first, because they need the user's attention and some displays show
+        // only one entry.
         let leaving = stuck.into_iter().chain(others);
         list.extend(leaving.map(|(node, stuck)| Waiting::Leaving { node, stuck }));
         list.extend(self.awaited_fencings(now));
@@ -247,12 +251,12 @@ impl Controller {
         list
     }
 
-    /// Returns how long a node that wants to leave waits for its resources to stop.
+    /// Returns the time that a leaving node waits for its resources to stop, in milliseconds.
     pub fn shutdown_escalation_ms(&self) -> u64 {
         self.config.options().shutdown_escalation_ms
     }
 
-    /// Returns the resources whose stop failed on a node, as the fail counts tell.
+    /// Returns the resources that failed to stop on a node, according to their fail counts.
     fn not_stopped(&self, node: NodeId) -> Vec<String> {
         let resource = |name: &str| {
             Some(name.strip_prefix("fail-count-")?.strip_suffix("#stop_0")?.to_owned())
@@ -260,24 +264,25 @@ impl Controller {
         self.attributes.names(node).filter_map(resource).collect()
     }
 
-    /// Tells whether this node decides and its view allows what its role does.
+    /// Returns `true` if this node is the DC or a coordinator, and the quorum state allows that
+    /// role to act.
     pub(super) fn decides(&self) -> bool {
         self.mandate.allows(self.view.quorate)
     }
 
-    /// Tells whether a side without quorum acts as if it had one. It has no log to write down what
-    /// may run where.
+    /// Returns `true` if this node coordinates a partition without quorum under
+    /// `no-quorum-policy=ignore`. Such a partition starts resources without writing node records.
     pub(super) fn ignores_missing_quorum(&self) -> bool {
         let ignores = self.config.options().ignores_quorum();
         self.duty() == Duty::Coordinator && !self.view.quorate && ignores
     }
 
-    /// Applies a change to the status section and tells the members.
+    /// Applies a change to the status section and broadcasts it.
     pub(super) fn emit(&mut self, change: StatusChange, out: &mut Vec<Effect>) {
         out.push(Effect::Status(self.section.change(change)));
     }
 
-    /// Changes the status section in several steps and tells the members the result.
+    /// Edits the status section with `change` and broadcasts the result as one update.
     pub(super) fn rewrite(&mut self, out: &mut Vec<Effect>, change: impl FnOnce(&mut Element)) {
         out.push(Effect::Status(self.section.rewrite(change)));
     }
@@ -296,7 +301,7 @@ impl Controller {
         }
     }
 
-    /// Sends a command to a node's executor under the next authority.
+    /// Sends a command to a node's executor with the next authority sequence number.
     pub(super) fn command(
         &mut self,
         node: NodeId,
@@ -307,19 +312,20 @@ impl Controller {
         out.push(Effect::Executor { node, command });
     }
 
-    /// Writes a line of the journal.
+    /// Appends an entry to the journal.
     pub(super) fn journal(now: Now, what: What, out: &mut Vec<Effect>) {
         out.push(Effect::Journal(JournalEntry { time: now.wall, what }));
     }
 
-    /// Returns the nodes that the status section knows, with their names. One that may still run something is among
-    /// them when corosync.conf and the configuration name it no more.
+    /// Returns the IDs and names of the cluster nodes in the status section. This includes removed
+    /// nodes that may still run resources.
     pub fn seen_nodes(&self) -> impl Iterator<Item = (NodeId, &str)> {
         let states = self.status().children().filter(|state| state.get("remote_node").is_none());
         states.filter_map(|state| Some((NodeId(state.id()?.parse().ok()?), state.get("uname")?)))
     }
 
-    /// Returns a node's name: as a member, in corosync.conf, in the document, when it was here, else its number.
+    /// Returns a node's name from the membership view, `corosync.conf`, the configuration or the
+    /// status section, in that order. Falls back to the node ID.
     pub(super) fn name(&self, node: NodeId) -> NodeName {
         let member = self.view.members.get(&node).map(|member| &member.name);
         member
@@ -330,8 +336,8 @@ impl Controller {
             .unwrap_or_else(|| node.to_string().into())
     }
 
-    /// Sets a transient attribute at once, here and in the status section, and tells the
-    /// attributes' own core.
+    /// Sets a transient attribute in the status section immediately, and forwards it to the
+    /// attribute store.
     pub(super) fn set_attribute(
         &mut self,
         node: NodeId,
@@ -376,7 +382,8 @@ impl Controller {
             self.want_plan(now, Urgency::Soon, reason);
         }
         if stays && self.members.is_leaving(node) {
-            // the node daemon that had asked to leave is no more, and its next incarnation knows nothing of it
+            // The node daemon that requested to leave has restarted, and the new process does not
+            // know of the request.
             self.leave_withdrawn(now, node, out);
         }
     }
@@ -387,7 +394,8 @@ impl Controller {
         }
     }
 
-    /// Has the configuration say what it must, once per configuration and again after a while.
+    /// Requests missing cluster properties and node entries to be added to the CIB. The request is
+    /// made once per configuration and retried after a delay.
     fn wish(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.duty() != Duty::Dc || !self.config.takes_wishes(now.monotonic) {
             return;
@@ -421,7 +429,7 @@ impl Controller {
         }
     }
 
-    /// Gives a record to the log, unless it stands there or is on its way.
+    /// Proposes a node record to the replicated log, unless it is already committed or pending.
     pub(super) fn propose(&mut self, now: Now, record: NodeRecord, out: &mut Vec<Effect>) {
         let record = self.with_readmissions(record);
         if self.duty() == Duty::Dc && self.records.propose(now.monotonic, &record) {
@@ -429,7 +437,7 @@ impl Controller {
         }
     }
 
-    /// Continues the count of readmissions from the record that a new one replaces.
+    /// Returns `record` with the readmission count carried over from the record that it replaces.
     pub(super) fn with_readmissions(&self, record: NodeRecord) -> NodeRecord {
         let former = self.records.proposed(record.node).or_else(|| self.records.get(record.node));
         let readmissions = former.filter(|former| former.boot == record.boot).map_or(0, |former| {
@@ -444,8 +452,8 @@ impl Controller {
         out.extend(self.records.take_due(now.monotonic).into_iter().map(Effect::Record));
     }
 
-    /// Tells whether start-class commands may go to a node: its record says so for this boot, and the
-    /// log is about to take no other one.
+    /// Returns `true` if resources may be activated on a node. Its current boot must be recorded as
+    /// active, with no other record pending and no fencing in progress.
     pub(super) fn may_start(&self, node: NodeId) -> bool {
         let member = self.view.members.get(&node);
         member.is_some_and(|member| self.records.may_start(node, member.boot))

@@ -1,102 +1,106 @@
-//! What stands in the replicated log: configuration changes, node records, the feature level.
+//! The entries of the replicated log: configuration changes, node records and the feature level.
 
 use serde::{Deserialize, Serialize};
 
 use model::{AgentSpec, BootId, Incarnation, NodeId, ResourceId, WallTime};
 
-/// One entry of the log, as every member applies it.
+/// An entry of the replicated log, which every member applies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Entry {
     /// A change of the configuration.
     Config(ConfigPatch),
-    /// What is known for certain of one node.
+    /// An update of one node's record.
     Node(NodeRecord),
-    /// The cluster may use what this level brings; raised only when all voters have it.
+    /// A new cluster feature level. It is raised only when all voters support it.
     FeatureLevel(u32),
 }
 
-/// A change of the configuration as a patch, tried on a copy before it was proposed.
+/// A configuration change, validated on a copy of the CIB before it was proposed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConfigPatch {
     /// The v2 patchset as XML text.
     pub patch: String,
-    /// Digest of the document it was made on; where another one is met, the change is passed over.
+    /// The digest of the CIB that the patch is based on. If the current CIB differs, the patch is
+    /// skipped.
     pub base: String,
-    /// Digest of the document after it; a replica that differs stops applying.
+    /// The digest of the patched CIB. A replica that gets another digest stops applying entries.
     pub digest: String,
-    /// Which user asked for it.
+    /// The user who requested the change.
     pub author: String,
-    /// From which node and tool (`ser1/cibadmin`).
+    /// The originating node and tool, such as `ser1/cibadmin`.
     pub client: String,
-    /// When it was proposed.
+    /// The time at which the change was proposed.
     pub time: WallTime,
 }
 
-/// What is known for certain of a node: the licence to start its resources elsewhere rests on it.
+/// The replicated record of whether resources may be running on a node. It determines whether they
+/// can safely be started elsewhere.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeRecord {
-    /// The node.
     pub node: NodeId,
-    /// The boot it speaks of.
+    /// The boot of the node to which this record applies.
     pub boot: BootId,
-    /// What may be running in that boot.
     pub state: RecordState,
-    /// For `Fenced`: who says so and why it is to be believed. Else empty.
+    /// The evidence for a `Fenced` state, such as the device or user that confirmed it. Empty for
+    /// other states.
     pub proof: String,
-    /// For `Active`: what ends the host when it is without the others.
+    /// In the `Active` state, the watchdog that resets the host if it becomes isolated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watchdog: Option<Watchdog>,
-    /// For `Fenced`: it was still a member then. Its fence device cuts off storage or network, and leaves it
-    /// running without.
+    /// In the `Fenced` state, `true` if the node remained a member. This happens if the fence
+    /// device only cuts off storage or network access.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stays: bool,
-    /// For `Clean`: the resources that the node did not stop. For `Active`: those of them that are not probed yet.
+    /// In the `Clean` state, the resources that the node did not stop. In the `Active` state, those
+    /// of them that have not been probed yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_running: Vec<LeftRunning>,
-    /// How often the node became `Active` again after it was `Fenced` in this boot. Fencings from before the last
-    /// time prove nothing.
+    /// The number of times the node went from `Fenced` back to `Active` in this boot. A fencing
+    /// from before the last readmission is no longer valid.
     #[serde(default, skip_serializing_if = "model::is_default")]
     pub readmissions: u32,
 }
 
-/// A resource that was active on a node when the node left in order.
+/// A resource that was still active when its node shut down cleanly.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeftRunning {
-    /// The resource, by the name that its history has.
+    /// The resource ID used in the operation history.
     pub resource: ResourceId,
-    /// Its agent, which the configuration may no longer name.
+    /// The resource's agent, stored here because the resource may be removed from the
+    /// configuration.
     pub agent: AgentSpec,
-    /// The resource may be in the promoted role.
+    /// `true` if the resource may be in the promoted role.
     pub promoted: bool,
 }
 
-/// A watchdog that resets its host when that is without the others. It is on from the first start of a
-/// resource until nothing runs there any more.
+/// A watchdog that resets its host if the host becomes isolated. It is armed from the first
+/// resource start until no resources run there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Watchdog {
-    /// The incarnation of the node daemon that said so. A later one may run without it.
+    /// The incarnation of the node daemon that reported the watchdog. A later incarnation may run
+    /// without one.
     pub life: Incarnation,
-    /// Its time.
+    /// The watchdog timeout in milliseconds.
     pub watchdog_ms: u64,
-    /// How long after its loss the host has ended at the latest.
+    /// The maximum time from the loss of the node until its host is reset, in milliseconds.
     pub ends_after_ms: u64,
 }
 
-/// What may be running on a node in one of its boots.
+/// The state of a node in one boot, which determines whether resources may be running there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum RecordState {
-    /// Start-class commands may have gone to it.
+    /// Resources may have been started on the node.
     Active,
-    /// It left in order. Nothing runs there except [`NodeRecord::left_running`].
+    /// The node shut down cleanly. Nothing runs there except [`NodeRecord::left_running`].
     Clean,
-    /// It is to be fenced; nothing it says counts any more.
+    /// The node must be fenced, and its reports are no longer trusted.
     Condemned,
-    /// It was confirmed off.
+    /// The node was fenced successfully.
     Fenced,
 }
 
 impl NodeRecord {
-    /// Makes a record that needs no proof.
+    /// Creates a record with an empty `proof` and default values.
     pub fn new(node: NodeId, boot: BootId, state: RecordState) -> Self {
         let (proof, left_running) = (String::new(), Vec::new());
         Self {
@@ -111,7 +115,8 @@ impl NodeRecord {
         }
     }
 
-    /// Returns `true` if the node must be fenced when it is away, because any resource may run there.
+    /// Returns `true` if any resource may be running on the node, so that it must be fenced if it
+    /// is lost.
     pub fn may_run(&self) -> bool {
         match self.state {
             RecordState::Active | RecordState::Condemned => true,

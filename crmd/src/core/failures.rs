@@ -1,4 +1,4 @@
-//! Failures of operations: how often they are counted, and how they are forgotten.
+//! Counts and clears operation failures.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,7 +20,8 @@ use super::runner::Began;
 use super::state::Urgency;
 use super::status::{self, StatusChange};
 
-/// Two failures of an operation within this time are taken for one that a recovery does not cure.
+/// The maximum time between two failures of an operation for them to count as a repeated failure,
+/// in seconds.
 const IN_A_ROW_SECS: i64 = 2;
 
 impl Controller {
@@ -29,7 +30,8 @@ impl Controller {
         status::history_of(self.section.state_of(node)?, resource.as_str())
     }
 
-    /// Returns a call id that puts a result of the controller's own after a resource's history on a node.
+    /// Returns a call ID higher than any in the resource's history on the node, for a result that
+    /// the controller generates.
     pub(super) fn next_call_id(&self, node: NodeId, resource: &ResourceId) -> i64 {
         let entries = self.resource_history(node, resource).into_iter().flat_map(Element::children);
         let calls = entries.filter_map(|entry| entry.get("call-id")?.parse::<i64>().ok());
@@ -40,7 +42,8 @@ impl Controller {
         last_failure_in(self.resource_history(node, resource)?)
     }
 
-    /// Tells whether this very failure is in the status section, and so was counted.
+    /// Returns `true` if this exact failure is in the status section and has therefore been
+    /// counted.
     pub(super) fn was_counted(&self, node: NodeId, record: &OpRecord) -> bool {
         self.last_failure(node, &record.resource).is_some_and(|entry| {
             entry.get("transition-magic") == Some(&record.transition_magic())
@@ -49,14 +52,15 @@ impl Controller {
         })
     }
 
-    /// Tells whether an operation failed a moment ago already, as its fail count's time tells.
+    /// Returns `true` if the `last-failure` attribute shows that the same operation has just failed
+    /// before.
     pub(super) fn failed_just_before(&self, now: Now, node: NodeId, record: &OpRecord) -> bool {
         let name = format!("last-failure-{}#{}", record.resource, record.name());
         let last = self.attributes.get(node, &name).and_then(|secs| secs.parse::<i64>().ok());
         last.is_some_and(|last| (0..=IN_A_ROW_SECS).contains(&(now.wall.secs() - last)))
     }
 
-    /// Tells whether the last thing known of a recurring operation is that it failed.
+    /// Returns `true` if the resource's last recorded failure belongs to this recurring operation.
     pub(super) fn had_failed(&self, node: NodeId, record: &OpRecord) -> bool {
         self.last_failure(node, &record.resource).is_some_and(|entry| {
             entry.get("transition-key") == Some(&record.transition_key)
@@ -64,8 +68,8 @@ impl Controller {
         })
     }
 
-    /// Returns the failures in a node's own history that the status section does not know of:
-    /// they happened while nobody listened.
+    /// Returns the failures in a node's reported history that are not in the status section,
+    /// because no DC received them.
     pub(super) fn uncounted_failures(
         &self,
         node: NodeId,
@@ -83,8 +87,8 @@ impl Controller {
             .collect()
     }
 
-    /// Counts a failure against its resource on its node: one more, or for ever where one failed
-    /// start or stop is one too many.
+    /// Increments a resource's fail count on a node. A fatal start or stop failure sets it to
+    /// `INFINITY`.
     pub(super) fn count_failure(
         &mut self,
         now: Now,
@@ -119,7 +123,8 @@ impl Controller {
         *action == AgentAction::Stop && head("failed-stop-offset").unwrap_or(true)
     }
 
-    /// Carries out a plan's wish to forget failures, since they expired or their resource changed.
+    /// Executes a plan's `clear_failcount` action, which is scheduled when failures expire or the
+    /// resource changes.
     pub(super) fn clear_fail_count(
         &mut self,
         now: Now,
@@ -135,7 +140,7 @@ impl Controller {
             let name = resource.clone();
             self.emit(StatusChange::ForgetFailure { node, resource: name, operation: None }, out);
             let name = resource.clone();
-            // else the failure would come back with the next join
+            // Clear the failure in the executor too, or the next join would restore it.
             if self.members.get(node).is_some() {
                 self.command(node, out, |authority| ExecutorCommand::Forget {
                     authority,
@@ -171,7 +176,7 @@ impl Controller {
         }
     }
 
-    /// Carries out a plan's wish to forget a resource on a node.
+    /// Executes a plan's action to delete a resource's history on a node.
     pub(super) fn forget_resource(
         &mut self,
         now: Now,
@@ -183,7 +188,8 @@ impl Controller {
         Began::Done
     }
 
-    /// Has the status section and the executor forget a resource on one node, so that it is probed there again.
+    /// Deletes a resource's history on one node from the status section and the executor, so that
+    /// it is probed again.
     fn forget_history(
         &mut self,
         now: Now,
@@ -209,7 +215,7 @@ impl Controller {
         Self::journal(now, What::Cleared { resource, node, by }, out);
     }
 
-    /// Forgets failures and history as a human asks; the resources are probed again.
+    /// Clears failures and history at a user's request. The affected resources are probed again.
     pub(super) fn cleanup(&mut self, now: Now, cleanup: &Cleanup, out: &mut Vec<Effect>) {
         if !self.decides() {
             return;
@@ -232,7 +238,8 @@ impl Controller {
         }
     }
 
-    /// Returns what may be meant, and whether its history tells of a failure.
+    /// Returns the nodes and resources that a cleanup request selects, each with `true` if its
+    /// history contains a failure.
     fn cleanup_targets(&self, cleanup: &Cleanup) -> Vec<(NodeId, ResourceId, bool)> {
         let wanted = cleanup.resource.as_ref().map(|id| {
             let mut names =
@@ -251,7 +258,7 @@ impl Controller {
             let resources = state.at(&["lrm", "lrm_resources"]);
             for history in resources.into_iter().flat_map(Element::children) {
                 let Some(id) = history.id() else { continue };
-                // an instance is meant when its clone's primitive is named, and the other way
+                // The ID of a cloned primitive also selects its numbered instances.
                 let base = id.split(':').next().unwrap_or(id);
                 let meant = wanted.as_ref().is_none_or(|w| w.contains(id) || w.contains(base));
                 if meant {
@@ -264,7 +271,7 @@ impl Controller {
         targets
     }
 
-    /// Treats a resource as failed because a human says so.
+    /// Injects a failure of a resource at a user's request (`crm_resource --fail`).
     pub(super) fn pretend_failure(
         &mut self,
         now: Now,
@@ -277,7 +284,8 @@ impl Controller {
         }
         let Some(history) = self.resource_history(node, resource) else { return };
         let text = |name: &str| history.get(name).unwrap_or_default().to_owned();
-        // with another digest than its start it would be taken for redefined
+        // Reuse the existing digest, or the scheduler would assume that the resource's definition
+        // has changed.
         let op_digest = history.children().find_map(|entry| entry.get("op-digest"));
         let op_digest = op_digest.unwrap_or_default().to_owned();
         let record = OpRecord {
@@ -310,7 +318,7 @@ impl Controller {
     }
 }
 
-/// Returns the node and the resource that an action is about.
+/// Returns the node and resource that an action targets.
 fn resource_on_node(action: &GraphAction) -> Option<(NodeId, ResourceId)> {
     let resource = ResourceId::from(action.resource.as_ref()?.id.as_str());
     Some((executing_node(action)?, resource))
@@ -322,8 +330,8 @@ fn last_failure_in(history: &Element) -> Option<&Element> {
     history.children().find(|entry| entry.id() == Some(&id))
 }
 
-/// Returns `true` for a probe that found its resource active. It is stored as a failure because the plan expected a
-/// stopped resource.
+/// Returns `true` for a probe that found its resource active. Such a probe is stored as a failure,
+/// because the plan expected the resource to be stopped.
 fn is_good_probe(entry: &Element) -> bool {
     let code = entry.get("rc-code").and_then(|rc| rc.parse().ok()).map(OcfCode::from_code);
     entry.get("operation_key").is_some_and(|key| key.ends_with("_monitor_0"))

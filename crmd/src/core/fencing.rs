@@ -1,8 +1,8 @@
-//! Having nodes fenced: what the plan wants is asked of the fencer, and what that answers is written
-//! down before anything relies on it.
+//! Requests the fencings in a plan, and records their results in the replicated log before any
+//! action relies on them.
 //!
-//! A fencing is for one boot of a node. It goes on when plans change, and also when the node is
-//! lost meanwhile. One that failed is tried again after a pause that grows.
+//! A fencing targets one boot of a node. It continues if the plan changes or the node is lost.
+//! Failed fencings are retried with an increasing delay.
 
 use std::collections::BTreeSet;
 
@@ -19,16 +19,16 @@ use super::state::{UnderWay, Urgency};
 use super::task::Task;
 use super::waiting::Waiting;
 
-/// By this attribute the scheduler knows that a node has its storage.
+/// The node attribute that shows the scheduler that a node is unfenced.
 const UNFENCED: &str = "#node-unfenced";
 
-/// The digests of the devices that a node was unfenced with: by the action's name for them, and the
-/// attribute's.
+/// The device digests that are saved after an unfencing, as (action meta attribute, node
+/// attribute).
 const DIGESTS: [(&str, &str); 2] =
     [("digests-all", "#digests-all"), ("digests-secure", "#digests-secure")];
 
 impl Controller {
-    /// Asks for what the plan wants, unless that is under way.
+    /// Requests a plan's fencing or unfencing, unless it is already in progress.
     pub(super) fn begin_fencing(
         &mut self,
         now: Now,
@@ -38,7 +38,8 @@ impl Controller {
         let Some(node) = executing_node(action) else { return Began::Failed };
         let verb = action.meta("stonith_action").unwrap_or("reboot").to_owned();
         if verb != "on" && self.has_booted_since(node) {
-            // the view may be older than the record: the executor knows which boot this is
+            // The membership view may be older than the record, so wait for the executor to confirm
+            // the boot ID.
             match self.members.get(node) {
                 Some(peer) if peer.has_joined() => return Began::Done,
                 Some(peer) if !peer.is_silent() => return Began::NotYet,
@@ -50,7 +51,8 @@ impl Controller {
         }
         let (boot, ends_boot) = (self.boot_to_fence(node), verb != "on");
         if let Some(under_way) = self.fencings.get_mut(node, boot, ends_boot) {
-            // one for an earlier boot would prove nothing of this one
+            // Reuse only a fencing of the same boot. Fencing an earlier boot proves nothing about
+            // this one.
             under_way.action = Some(action.id);
             return Began::InFlight;
         }
@@ -70,52 +72,56 @@ impl Controller {
         Began::InFlight
     }
 
-    /// Returns the result of an unfencing that must not be requested now, because the node may run resources that are
-    /// active elsewhere.
+    /// Returns a substitute result if a node must not be unfenced now, because it may run resources
+    /// that are active elsewhere. Returns `None` if the unfencing may proceed.
     fn defer_unfencing(&self, node: NodeId) -> Option<Began> {
         let member = self.members.get(node).filter(|_| Safeguard::UnfenceAfterStop.is_enabled())?;
         if member.is_joining() {
             Some(Began::NotYet)
         } else if self.is_quarantined(node) {
-            // The probes are ordered after the unfencing. They run without it.
+            // Skip the unfencing, so that the probes ordered after it can run.
             Some(Began::Done)
         } else if self
             .records
             .proposed(node)
             .is_some_and(|record| record.state == RecordState::Fenced)
         {
-            // The next plan knows that the node was cut off.
+            // The next plan will take the pending `Fenced` record into account.
             Some(Began::Failed)
         } else {
-            // A coordinator cannot read in the log whether the other side has fenced this node, or is doing so
-            // now. It starts nothing, so the unfencing can wait for a DC, unless quorum is to be ignored.
+            // A coordinator cannot see in the replicated log whether the other partition has fenced
+            // this node or is fencing it. Unless it ignores quorum, it starts nothing, so the
+            // unfencing can wait for a DC.
             let starts = !self.view.quorate && self.config.options().ignores_quorum();
             let is_in_doubt =
                 self.duty() == Duty::Coordinator && (!starts || self.may_run_anything(node));
             if is_in_doubt && member.has_joined() && !self.view.quorate && !starts {
-                // The stops of a side without quorum may wait for probes, which are ordered after the unfencing.
+                // Skip the unfencing, because the stops after quorum loss may wait for probes that
+                // are ordered after it.
                 return Some(Began::Done);
             }
             (!member.has_joined() || is_in_doubt).then_some(Began::Failed)
         }
     }
 
-    /// Tells whether a node is back in another boot than the one that may run resources, and runs none
-    /// in this one: the plan was made before it came.
+    /// Returns `true` if a member's boot ID differs from the one in its record. The node has then
+    /// rebooted and runs no resources.
     fn has_booted_since(&self, node: NodeId) -> bool {
         let Some(member) = self.view.members.get(&node) else { return false };
         self.records.get(node).is_some_and(|record| record.boot != member.boot)
     }
 
-    /// Returns the boot that is meant when a node is to be fenced now: the latest one. One that never got
-    /// a record counts, too: of a pair it may have gone on alone.
+    /// Returns the boot that a fencing of the node must target, which is the latest known boot.
+    ///
+    /// A boot without a record counts too, because a node of a two-node cluster may have run
+    /// resources on its own.
     pub fn boot_to_fence(&self, node: NodeId) -> BootId {
-        // nothing was ever started on a node that nobody has seen: any boot will do for the proof
+        // Nothing was ever started on a node that was never seen, so any boot ID works.
         self.records.latest_boot(node).unwrap_or(BootId(0))
     }
 
-    /// A node is confirmed off; `asked` is the boot that is meant, none = an operator vouches for one
-    /// that is not here.
+    /// Handles a successful fencing. `asked` is the targeted boot, or `None` if an operator
+    /// confirmed that an absent node is off.
     pub(super) fn fenced(
         &mut self,
         now: Now,
@@ -130,7 +136,7 @@ impl Controller {
         let boot = self.boot_to_fence(node);
         let is_here = self.view.members.contains_key(&node);
         if asked.is_some_and(|asked| asked != boot) || (asked.is_none() && is_here) {
-            // it proves that an earlier boot is no more, and nothing of this one
+            // The confirmation does not apply to the node's current boot.
             if asked.is_some_and(|asked| self.fencings.get_mut(node, asked, true).is_some()) {
                 self.plan_for_later_boot(now, node, true);
             }
@@ -141,14 +147,15 @@ impl Controller {
             NodeRecord { proof, stays, ..NodeRecord::new(node, boot, RecordState::Fenced) };
         let record = self.with_readmissions(record);
         if self.duty() == Duty::Coordinator || self.records.get(node) == Some(&record) {
-            // it can stand nowhere without a log, and one that has it will not tell it again
+            // Do not wait for the replicated log. A coordinator cannot write to it, and an already
+            // committed record triggers no new event.
             self.fencing_confirmed(now, &record, out);
         } else {
             self.propose(now, record, out);
         }
     }
 
-    /// What was asked for has been done to an earlier boot of a node.
+    /// Replans after a fencing or unfencing completed for an earlier boot of the node.
     fn plan_for_later_boot(&mut self, now: Now, node: NodeId, ends_boot: bool) {
         let under_way = self.fencings.end(node, ends_boot);
         self.fail_action(under_way.and_then(|under_way| under_way.action));
@@ -157,7 +164,7 @@ impl Controller {
         self.want_plan(now, Urgency::Now, reason);
     }
 
-    /// The log says that a node is off.
+    /// Completes a fencing once its `Fenced` record takes effect.
     pub(super) fn fencing_confirmed(
         &mut self,
         now: Now,
@@ -178,7 +185,7 @@ impl Controller {
         }
     }
 
-    /// A node was switched on, or has its storage back.
+    /// Handles a successful unfencing.
     pub(super) fn unfenced(&mut self, now: Now, node: NodeId, boot: BootId, out: &mut Vec<Effect>) {
         let Some(under_way) = self.fencings.get_mut(node, boot, false) else { return };
         let attributes = std::mem::take(&mut under_way.attributes);
@@ -194,14 +201,15 @@ impl Controller {
         }
     }
 
-    /// Removes the attributes by which the scheduler takes a node for unfenced.
+    /// Removes the attributes that mark a node as unfenced.
     pub(super) fn forget_unfencing(&mut self, node: NodeId, out: &mut Vec<Effect>) {
         for name in DIGESTS.map(|(_, attribute)| attribute).into_iter().chain([UNFENCED]) {
             self.set_attribute(node, name, None, out);
         }
     }
 
-    /// Confirms the fencing that the current plan waits for; false if it waits for none.
+    /// Confirms the fencing action of the current plan. Returns `false` if the plan is not waiting
+    /// for one.
     fn confirm_fencing(&mut self, node: NodeId, ends_boot: bool) -> bool {
         let Some(under_way) = self.fencings.end(node, ends_boot) else { return false };
         let Some((transition, action)) = self.transition.as_mut().zip(under_way.action) else {
@@ -210,8 +218,8 @@ impl Controller {
         transition.runner.confirm(action)
     }
 
-    /// A fencing came to nothing: what waits for it is not begun, and after a pause another plan is
-    /// made.
+    /// Handles a failed fencing. Dependent actions do not run, and a new plan is made after a
+    /// delay.
     pub(super) fn fencing_failed(
         &mut self,
         now: Now,
@@ -231,7 +239,7 @@ impl Controller {
         self.fail_action(under_way.and_then(|under_way| under_way.action));
     }
 
-    /// Has a plan made when a fencing that failed is to be tried again.
+    /// Requests a new plan when the retry delay of a failed fencing has expired.
     pub(super) fn retry_fencing(&mut self, now: Now) {
         for node in self.fencings.take_due(now.monotonic) {
             let reason = format!("the fencing of {} is tried again", self.name(node));
@@ -239,8 +247,8 @@ impl Controller {
         }
     }
 
-    /// Forgets the fencings that the new plan does not want. The fencer ends what a device has begun, and what
-    /// that proves counts all the same.
+    /// Cancels the fencings that the new plan does not contain. A fencing that a device has already
+    /// started runs to completion, and its result still counts.
     pub(super) fn forget_needless_fencings(&mut self, out: &mut Vec<Effect>) {
         let Some(transition) = &self.transition else { return };
         let mut wanted: BTreeSet<NodeId> = transition
@@ -253,14 +261,15 @@ impl Controller {
             .collect();
         self.fencings.keep_only(&wanted);
         if self.view.quorate {
-            // of a member that does not answer the scheduler hears nothing that has it fenced
+            // Keep the fencings of unresponsive members, because the scheduler's input gives it no
+            // reason to plan them.
             let silent = self.members.all().filter(|(_, member)| member.is_silent());
             wanted.extend(silent.map(|(node, _)| node));
             out.push(Effect::KeepFencings(wanted));
         }
     }
 
-    /// Returns the fencings that something waits for.
+    /// Returns the outstanding fencings, for status output.
     pub(super) fn awaited_fencings(&self, now: Now) -> Vec<Waiting> {
         let awaited = self.fencings.awaited(now.monotonic).into_iter();
         awaited.map(|(node, reason)| Waiting::Fencing { node: self.name(node), reason }).collect()

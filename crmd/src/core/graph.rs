@@ -1,6 +1,6 @@
-//! The transition graph: what must be done, and what must be done before it.
+//! The transition graph, which holds the actions of a plan and their dependencies.
 //!
-//! Parsed from the XML the scheduler answers with; written by nobody else.
+//! It is parsed from the scheduler's XML output.
 
 use std::collections::BTreeMap;
 
@@ -8,77 +8,75 @@ use cib::Element;
 
 use super::task::Task;
 
-/// Identifies an action within its graph (the `id` the scheduler numbered it with).
+/// The ID of an action, unique within its graph.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ActionId(pub u64);
 
-/// Who carries an action out.
+/// The kind of an action, which determines the component that executes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ActionKind {
-    /// Nobody: it is a point that others wait for.
+    /// An ordering point that executes nothing.
     Pseudo,
-    /// A node's executor, on a resource.
+    /// A resource operation, run by a node's executor.
     Resource,
-    /// The controller itself or fencing: `stonith`, `do_shutdown`, `clear_failcount`, …
+    /// An action for the controller or the fencer, such as `stonith`, `do_shutdown` or
+    /// `clear_failcount`.
     Cluster,
 }
 
-/// The resource an action is about, as the graph's `<primitive>` names it.
+/// The resource of an action, from the graph's `<primitive>` element.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GraphResource {
-    /// The name under which the executor knows it.
+    /// The resource ID that the executor uses.
     pub id: String,
-    /// Instance name, where that differs.
+    /// The clone instance name, if it differs from `id`.
     pub long_id: Option<String>,
-    /// Agent class.
     pub class: String,
-    /// Agent provider.
     pub provider: Option<String>,
-    /// Agent type.
+    /// The agent type, such as `IPaddr2`.
     pub kind: String,
 }
 
-/// One action.
+/// An action in a transition graph.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GraphAction {
-    /// Its number.
     pub id: ActionId,
-    /// Who does it.
     pub kind: ActionKind,
-    /// What is done.
+    /// The operation to perform.
     pub task: Task,
-    /// `RESOURCE_TASK_INTERVAL`, with the resource name that histories use.
+    /// The operation key `RESOURCE_TASK_INTERVAL`, with the resource ID used in the operation
+    /// history.
     pub key: String,
-    /// The key with the scheduler's own instance name, where that differs.
+    /// The operation key with the scheduler's internal instance name, if it differs from `key`.
     pub internal_key: Option<String>,
-    /// Node name.
+    /// The name of the target node.
     pub node: Option<String>,
-    /// Node id.
+    /// The ID of the target node.
     pub node_uuid: Option<String>,
-    /// Cluster node that executes on behalf of a remote node.
+    /// The cluster node that executes the action on behalf of a remote node.
     pub router_node: Option<String>,
-    /// The resource, for resource actions and some of the controller's.
+    /// The target resource. It is set for resource actions and some cluster actions.
     pub resource: Option<GraphResource>,
-    /// Everything of the `<attributes>` element.
+    /// The contents of the `<attributes>` element.
     pub attributes: BTreeMap<String, String>,
-    /// Ids of nodes that this action takes down.
+    /// The IDs of the nodes that this action takes down.
     pub downed: Vec<String>,
-    /// Ids of nodes that need maintenance state told.
+    /// The IDs of the nodes whose maintenance state must be updated, each with the new state.
     pub maintenance: Vec<(String, bool)>,
 }
 
 impl GraphAction {
-    /// Returns a `CRM_meta_` attribute; `-` in its name may be written.
+    /// Returns the attribute `CRM_meta_{name}`. Dashes in `name` are converted to underscores.
     pub fn meta(&self, name: &str) -> Option<&str> {
         self.attributes.get(&format!("CRM_meta_{}", name.replace('-', "_"))).map(String::as_str)
     }
 
-    /// Returns how long it may take, in milliseconds.
+    /// Returns the timeout in milliseconds, or 0 if none is set.
     pub fn timeout_ms(&self) -> u64 {
         self.meta("timeout").and_then(|text| text.parse().ok()).unwrap_or(0)
     }
 
-    /// Returns its interval in milliseconds; 0 = once.
+    /// Returns the interval in milliseconds, or 0 for a non-recurring action.
     pub fn interval_ms(&self) -> u64 {
         self.meta("interval").and_then(|text| text.parse().ok()).unwrap_or(0)
     }
@@ -89,51 +87,41 @@ impl GraphAction {
     }
 }
 
-/// Actions that may begin when their inputs are done.
+/// A set of actions that may start once all their inputs have completed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Synapse {
-    /// Higher ones survive an abort of lower priority; 1,000,000 survives any.
+    /// The priority. An abort blocks synapses with a lower priority than its own, and 1,000,000
+    /// survives every abort.
     pub priority: i64,
-    /// What begins (one action in practice).
+    /// The actions to start. In practice there is exactly one.
     pub actions: Vec<ActionId>,
-    /// What must be done before.
+    /// The actions that must complete first.
     pub inputs: Vec<ActionId>,
 }
 
 /// A transition graph.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TransitionGraph {
-    /// Attributes of the head (`cluster-delay`, `batch-limit`, `recheck-by`, …).
+    /// The attributes of the root element, such as `cluster-delay`, `batch-limit` and `recheck-by`.
     pub head: BTreeMap<String, String>,
-    /// In the scheduler's order.
+    /// The synapses, in the scheduler's order.
     pub synapses: Vec<Synapse>,
-    /// By number.
     pub actions: BTreeMap<ActionId, GraphAction>,
 }
 
-/// Why a text is no transition graph.
+/// An error from parsing a transition graph.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum GraphError {
-    /// The root is something else.
+    /// The root element is not `<transition_graph>`.
     #[error("expected a <transition_graph>, found <{0}>")]
     NotAGraph(String),
-    /// An action lacks something.
+    /// A required attribute is missing or invalid.
     #[error("line {line}: <{element}> has no usable `{attribute}`")]
-    Missing {
-        /// Where.
-        line: u32,
-        /// Which element.
-        element: String,
-        /// What it lacks.
-        attribute: &'static str,
-    },
+    Missing { line: u32, element: String, attribute: &'static str },
 }
 
 impl TransitionGraph {
-    /// Reads a graph.
-    ///
-    /// # Errors
-    /// What is not as the scheduler writes it.
+    /// Parses a `<transition_graph>` element.
     pub fn from_xml(root: &Element) -> Result<Self, GraphError> {
         if root.name() != "transition_graph" {
             return Err(GraphError::NotAGraph(root.name().to_owned()));
@@ -160,7 +148,7 @@ impl TransitionGraph {
         Ok(graph)
     }
 
-    /// Returns a number of the head, like `batch-limit`.
+    /// Returns a numeric attribute of the root element, such as `batch-limit`.
     pub fn head_number(&self, name: &str) -> Option<i64> {
         self.head.get(name).and_then(|text| text.parse().ok())
     }
@@ -222,7 +210,8 @@ fn read_action(element: &Element) -> Result<GraphAction, GraphError> {
             .child("attributes")
             .into_iter()
             .flat_map(|all| {
-                // names that no XML attribute can have come as elements
+                // Parameters whose names are not valid XML attribute names are stored as `<param>`
+                // elements.
                 let params = all.children_named("param");
                 let params = params.filter_map(|p| Some((p.get("name")?, p.get("value")?)));
                 all.attributes().chain(params)

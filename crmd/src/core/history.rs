@@ -1,33 +1,33 @@
-//! An operation's result as Pacemaker writes it into the status section, and which of a
-//! resource's entries it replaces.
+//! Records operation results in the status section, in Pacemaker's history format.
 
 use std::sync::Arc;
 
 use cib::{Content, Element};
 use model::{AgentAction, ExecStatus, OpRecord, OperationName, ResourceId};
 
-/// The feature set whose history format this is.
+/// The Pacemaker feature set whose history format is used.
 pub const FEATURE_SET: &str = "3.20.5";
 
-/// Tells whether an operation is a probe: a monitor that runs once.
+/// Returns `true` for a probe, which is a non-recurring monitor.
 pub fn is_probe(record: &OpRecord) -> bool {
     record.action == AgentAction::Monitor && record.interval_ms == 0
 }
 
-/// Tells whether a failure of this operation counts against its resource.
+/// Returns `true` if the result increments the resource's fail count.
 pub fn counts_as_failure(record: &OpRecord) -> bool {
     record.is_unexpected() && !is_probe(record) && record.action != AgentAction::Notify
 }
 
-/// Tells whether an operation under way must be in the history: until its result is known the
-/// resource may be active there, or in another role. Operations that leave the resource where
-/// the older entries say it is are not written; those entries remain true until the result.
+/// Returns `true` if an action must be recorded while it is pending, because it may activate or
+/// promote the resource. For other actions, the older entries remain valid until the result
+/// arrives.
 pub fn pending_matters(action: &AgentAction) -> bool {
     use AgentAction::{MigrateFrom, MigrateTo, Promote, Start};
     matches!(action, Start | Promote | MigrateTo | MigrateFrom)
 }
 
-/// Returns the ids under which a result stands in the history; empty for what is not kept.
+/// Returns the IDs of the history entries that store this result. The list is empty for actions
+/// that are not recorded.
 pub fn entry_ids(record: &OpRecord) -> Vec<String> {
     let resource = &record.resource;
     let last = || format!("{resource}_last_0");
@@ -39,7 +39,7 @@ pub fn entry_ids(record: &OpRecord) -> Vec<String> {
     }
     if record.is_unexpected() {
         let mut ids = vec![format!("{resource}_last_failure_0")];
-        // a failure that a person reports says nothing of what the resource did last
+        // A failure injected by a user does not replace the last real operation.
         if record.interval_ms == 0 && record.action != AgentAction::ReportedFailure {
             ids.push(last());
         }
@@ -48,15 +48,14 @@ pub fn entry_ids(record: &OpRecord) -> Vec<String> {
     vec![if record.interval_ms > 0 { record.key() } else { last() }]
 }
 
-/// Writes one history entry.
+/// Builds an `lrm_rsc_op` element.
 pub fn entry(
     id: &str,
     record: &OpRecord,
     node: &str,
     migration: Option<&(String, String)>,
 ) -> Element {
-    // a reload that went well leaves the resource as a start does, one that failed is seen as a
-    // failed check
+    // A successful reload is recorded as a start, and a failed reload as a failed monitor.
     let is_reload = matches!(record.action, AgentAction::Reload | AgentAction::ReloadAgent);
     let action = match (is_reload, record.is_unexpected()) {
         (true, true) => AgentAction::Monitor.name(),
@@ -99,10 +98,10 @@ pub fn entry(
     entry
 }
 
-/// Puts a record into its resource's history.
+/// Merges an operation record into its resource's history.
 ///
-/// `replayed` says that records come from the executor's own list, oldest first, rather than one by
-/// one as they happen; then nothing older can be overwritten by mistake and no guard is needed.
+/// `replayed` is `true` if the records come from the executor's full history, oldest first. The
+/// check for out-of-order results is then skipped.
 pub fn fold(
     resource: &mut Element,
     record: &OpRecord,
@@ -128,13 +127,13 @@ pub fn fold(
             None => resource.push(new),
         }
     }
-    // stopping ends what recurs
+    // A successful stop ends all recurring operations.
     if record.action == AgentAction::Stop && !record.is_unexpected() {
         resource.retain_children(|old| recurs(old).is_none_or(|interval| interval == 0));
     }
 }
 
-/// Returns where the first child stands for which `is_it` holds.
+/// Returns the content index of the first child element that matches the predicate.
 pub(super) fn position(parent: &Element, is_it: impl Fn(&Element) -> bool) -> Option<usize> {
     parent.content().iter().position(|content| match content {
         Content::Element(child) => is_it(child),
@@ -142,7 +141,8 @@ pub(super) fn position(parent: &Element, is_it: impl Fn(&Element) -> bool) -> Op
     })
 }
 
-/// Returns the first child for which `is_it` holds, for changing; copies no other.
+/// Returns a mutable reference to the first child element that matches the predicate. No other
+/// child is cloned.
 pub(super) fn find_mut(
     parent: &mut Element,
     is_it: impl Fn(&Element) -> bool,
@@ -154,8 +154,8 @@ pub(super) fn find_mut(
     }
 }
 
-/// Tells whether an entry stays although a result for its place arrived: it is of a later call,
-/// or of an operation under way that this is not the result of.
+/// Returns `true` if `new` must not replace the entry `old`. That is the case if `old` is from a
+/// later call or is a different pending operation.
 fn outlives(old: &Element, new: &OpRecord) -> bool {
     let call_id: i64 = old.get("call-id").and_then(|n| n.parse().ok()).unwrap_or(-1);
     let pending = old.get("op-status") == Some("-1");
@@ -166,7 +166,7 @@ fn outlives(old: &Element, new: &OpRecord) -> bool {
     new.call_id >= 0 && call_id > new.call_id
 }
 
-/// Returns an entry's interval in milliseconds unless it is the last failure.
+/// Returns an entry's interval in milliseconds, or `None` for the last-failure entry.
 fn recurs(entry: &Element) -> Option<u64> {
     let id = entry.id()?;
     if id.ends_with("_last_failure_0") {
@@ -175,13 +175,14 @@ fn recurs(entry: &Element) -> Option<u64> {
     entry.get("interval")?.parse().ok()
 }
 
-/// Takes the entry of one operation away, and the last failure if it was this operation's.
+/// Removes the history entry of one operation.
 pub fn forget_operation(resource: &mut Element, name: &ResourceId, operation: &OperationName) {
     let own = format!("{name}_{operation}");
     resource.retain_children(|old| old.id() != Some(&own));
 }
 
-/// Takes the last failure away; only that of one operation, if one is named.
+/// Removes the last-failure entry. If `operation` is given, the entry must belong to that
+/// operation.
 pub fn forget_failure(
     resource: &mut Element,
     name: &ResourceId,

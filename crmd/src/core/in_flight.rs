@@ -1,4 +1,4 @@
-//! Operations that executors were sent, or that were found under way there.
+//! Tracks the operations in flight, whether this controller sent them or an executor reported them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -12,18 +12,18 @@ use super::graph::{ActionId, ActionKind, GraphAction, TransitionGraph};
 use super::interface::Now;
 use super::task::Task;
 
-/// Names an operation that is under way: at most one of a name for a resource on a node, and one that cancels it.
+/// The key of an operation in flight. An operation and its cancellation have separate keys.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct OperationKey {
     pub(super) node: NodeId,
     pub(super) resource: ResourceId,
     pub(super) operation: OperationName,
-    /// Whether it ends the operation of that name.
+    /// `true` if this key denotes the cancellation of the operation.
     pub(super) is_cancellation: bool,
 }
 
 impl OperationKey {
-    /// Returns the key of an action of a graph; none for what no executor does.
+    /// Returns the key for a graph action, or `None` if the action is not an executor operation.
     pub(super) fn of_action(action: &GraphAction) -> Option<Self> {
         let node = executing_node(action)?;
         let resource = ResourceId::from(action.resource.as_ref()?.id.as_str());
@@ -41,20 +41,20 @@ impl OperationKey {
         Some(Self { node, resource, operation, is_cancellation })
     }
 
-    /// Returns the key of the operation that a record is about.
+    /// Returns the key for an operation record.
     pub(super) fn of_record(node: NodeId, record: &OpRecord) -> Self {
         let (resource, operation) = (record.resource.clone(), record.name());
         Self { node, resource, operation, is_cancellation: false }
     }
 
-    /// Returns a key that is behind no other one for a resource on a node.
+    /// Returns the smallest possible key for a resource on a node, as a bound for range queries.
     fn first(node: NodeId, resource: ResourceId) -> Self {
-        // in the order of actions this one comes first
+        // `Start` sorts before all other actions.
         let operation = OperationName { action: AgentAction::Start, interval_ms: 0 };
         Self { node, resource, operation, is_cancellation: false }
     }
 
-    /// Tells whether this operation does something, and does not end another one that does it.
+    /// Returns `true` if this key is for `action` and is not a cancellation.
     pub(super) fn is(&self, action: &AgentAction) -> bool {
         !self.is_cancellation && self.operation.action == *action
     }
@@ -64,54 +64,54 @@ impl OperationKey {
         self.runs_once() && self.is(&AgentAction::Monitor)
     }
 
-    /// Tells whether it runs once on its resource.
+    /// Returns `true` for a non-recurring operation that is not a cancellation.
     pub(super) fn runs_once(&self) -> bool {
         self.operation.interval_ms == 0 && !self.is_cancellation
     }
 
-    /// Tells whether it is about a resource on a node.
+    /// Returns `true` if the key belongs to this node and resource.
     pub(super) fn is_for(&self, node: NodeId, resource: &ResourceId) -> bool {
         self.node == node && self.resource == *resource
     }
 }
 
-/// Returns the keys of all operations that a graph has for executors.
+/// Returns the keys of all executor operations in a graph.
 pub(super) fn planned_operations(graph: &TransitionGraph) -> BTreeSet<OperationKey> {
     graph.actions.values().filter_map(OperationKey::of_action).collect()
 }
 
-/// Returns the node on which an action of a graph is carried out.
+/// Returns the target node of a graph action.
 pub(super) fn executing_node(action: &GraphAction) -> Option<NodeId> {
     action.node_uuid.as_ref()?.parse().ok().map(NodeId)
 }
 
-/// An operation sent to an executor, or found under way there.
+/// An operation that this controller has issued or that an executor reported as running.
 #[derive(Clone, Debug)]
 pub(super) struct InFlight {
-    /// The key it was sent under.
     pub(super) transition_key: String,
-    /// The action of the current transition that its result counts for.
+    /// The action of the current transition that this operation's result completes.
     pub(super) action: Option<ActionId>,
-    /// The number it was sent under; none = it was found under way, or not sent yet.
+    /// The sequence number of the command. `None` if the operation was adopted from an executor or
+    /// has not been sent yet.
     pub(super) sequence: Option<u64>,
-    /// When its node is asked what became of it; none = never.
+    /// The time at which the operation becomes overdue and its node is queried, if any.
     pub(super) deadline: Option<Monotonic>,
     pub(super) since: Monotonic,
-    /// What was sent; none = it was found under way, or it cancels another.
+    /// The operation request. `None` for a cancellation or an operation adopted from an executor.
     pub(super) operation: Option<Box<Operation>>,
-    /// The plan it counts for wanted it with other parameters, as far as is known here.
+    /// `true` if the current plan may require other parameters than the operation was sent with.
     pub(super) outdated: bool,
-    /// Another command for its resource was sent behind it: its result stands for nothing that a
-    /// plan has after that command.
+    /// `true` if a later operation is queued for the same resource. This result then cannot
+    /// complete an action of a new plan.
     pub(super) followed: bool,
-    /// How the status section shows it, where that matters.
+    /// The pending entry in the status section, if there is one.
     pub(super) shown: Option<Box<OpRecord>>,
-    /// Its node was told not to begin it any more.
+    /// `true` if the executor was told not to start the operation.
     pub(super) withdrawn: bool,
 }
 
 impl InFlight {
-    /// Returns one of which nothing is known but its key and when it was first heard of.
+    /// Creates an entry with only a transition key and the time it was first seen.
     pub(super) fn new(transition_key: String, since: Monotonic) -> Self {
         Self {
             transition_key,
@@ -127,24 +127,24 @@ impl InFlight {
         }
     }
 
-    /// Tells whether it waits to be sent.
+    /// Returns `true` if the operation is waiting to be sent.
     pub(super) fn is_held(&self) -> bool {
         self.operation.is_some() && self.sequence.is_none()
     }
 
-    /// Tells whether it was found under way: nothing is known of it but that.
+    /// Returns `true` if the operation was reported by an executor and not sent by this controller.
     pub(super) fn is_found(&self) -> bool {
         self.operation.is_none() && self.sequence.is_none()
     }
 
-    /// Returns source and target, if this is part of a migration.
+    /// Returns the source and target nodes if the operation is part of a live migration.
     pub(super) fn migration(&self) -> Option<(String, String)> {
         let parameters = &self.operation.as_ref()?.parameters;
         let get = |name: &str| parameters.get(name).cloned();
         Some((get("CRM_meta_migrate_source")?, get("CRM_meta_migrate_target")?))
     }
 
-    /// Tells whether an action of a new plan wants the same parameters.
+    /// Returns `true` if the operation has the same parameters as `action`.
     pub(super) fn is_as_in(&self, action: &GraphAction) -> bool {
         let Some(operation) = &self.operation else { return false };
         let sent = operation.parameters.iter().filter(|(name, _)| *name != "crm_feature_set");
@@ -153,14 +153,14 @@ impl InFlight {
     }
 }
 
-/// All operations under way, read like a map.
+/// The map of all operations in flight.
 ///
-/// Thousands can be under way at once, and each result asks about those of its own resource and about deadlines. So
-/// neither question walks over all of them.
+/// There can be thousands, and every result triggers a lookup by resource and a deadline check.
+/// Both avoid a full scan.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Operations {
     all: BTreeMap<OperationKey, InFlight>,
-    /// No deadline is earlier.
+    /// A lower bound for all deadlines.
     no_deadline_before: Option<Monotonic>,
 }
 
@@ -183,7 +183,7 @@ impl Operations {
         self.all.remove(key)
     }
 
-    /// Takes out all that is under way on a node.
+    /// Removes and returns all operations on a node.
     pub(super) fn take_of_node(&mut self, node: NodeId) -> BTreeMap<OperationKey, InFlight> {
         let all = std::mem::take(&mut self.all).into_iter();
         let (taken, others) = all.partition(|(key, _)| key.node == node);
@@ -195,12 +195,12 @@ impl Operations {
         *self = Self::default();
     }
 
-    /// Returns an operation for changing anything but its deadline.
+    /// Returns a mutable reference to an operation. The caller must not change its deadline.
     pub(super) fn get_mut(&mut self, key: &OperationKey) -> Option<&mut InFlight> {
         self.all.get_mut(key)
     }
 
-    /// Returns all operations for changing anything but their deadlines.
+    /// Returns mutable references to all operations. The caller must not change their deadlines.
     pub(super) fn values_mut(&mut self) -> impl Iterator<Item = &mut InFlight> {
         self.all.values_mut()
     }
@@ -209,7 +209,7 @@ impl Operations {
         self.all.retain(keep);
     }
 
-    /// Returns what is under way for a resource on a node.
+    /// Returns the operations for a resource on a node.
     pub(super) fn of(
         &self,
         node: NodeId,
@@ -219,14 +219,14 @@ impl Operations {
         self.all.range(from..).take_while(move |(key, _)| key.is_for(node, resource))
     }
 
-    /// Another operation comes after what is under way for a resource on a node.
+    /// Marks all operations for a resource on a node as followed by a later operation.
     pub(super) fn note_followed(&mut self, node: NodeId, resource: &ResourceId) {
         let from = OperationKey::first(node, resource.clone());
         let all = self.all.range_mut(from..).take_while(|(key, _)| key.is_for(node, resource));
         all.for_each(|(_, earlier)| earlier.followed = true);
     }
 
-    /// Returns the operations that should have ended, and gives them so much more time.
+    /// Returns the overdue operations and moves their deadlines to `more_ms` from now.
     pub(super) fn take_late(&mut self, now: Monotonic, more_ms: u64) -> Vec<OperationKey> {
         if self.no_deadline_before.is_none_or(|at| now < at) {
             return Vec::new();
@@ -248,8 +248,10 @@ impl Operations {
     }
 }
 
-/// Returns how an operation under way is recorded. Its digest must be there: without one the
-/// scheduler takes the resource for redefined and has it restarted.
+/// Builds the history record for a pending operation.
+///
+/// The record needs a digest. Without one, the scheduler assumes that the resource's definition has
+/// changed and restarts it.
 pub(super) fn pending_record(now: Now, operation: &Operation) -> OpRecord {
     let parameters = operation.parameters.iter();
     let op_digest = cib::digest::operation(

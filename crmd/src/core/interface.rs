@@ -1,4 +1,4 @@
-//! What the controller is told and what it answers.
+//! The events and effects of the controller.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,42 +16,44 @@ use super::entry::{NodeRecord, Watchdog};
 use super::journal::JournalEntry;
 use super::status::StatusUpdate;
 
-/// What was asked of the log, the DC or the configuration is asked again after this long.
+/// The retry interval for requests to the replicated log, the DC or the configuration, in
+/// milliseconds.
 pub(super) const RETRY_MS: u64 = 2_000;
 
-/// Both clocks, read at once: the first for deadlines, the second for what people and the
-/// scheduler see.
+/// The current time on both the monotonic clock and the wall clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Now {
-    /// For deadlines.
+    /// The time used for deadlines.
     pub monotonic: Monotonic,
-    /// For history, fail counts and rules.
+    /// The time used for history entries, fail counts and rules.
     pub wall: WallTime,
 }
 
-/// Who this controller is; does not change while it lives.
+/// The identity of a controller, which is constant for its lifetime.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// This node.
+    /// The local node's ID.
     pub me: NodeId,
-    /// Names this incarnation of the controller in transition keys; random, in the usual form of a UUID.
+    /// A random UUID that identifies this controller instance in transition keys.
     pub uuid: String,
-    /// What `dc-version` is to say.
+    /// The value for the `dc-version` property.
     pub version: String,
-    /// What `cluster-name` is to say.
+    /// The value for the `cluster-name` property.
     pub cluster_name: String,
 }
 
-/// What this node decides at the moment.
+/// The current role of a controller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Duty {
-    /// Nothing: another node does.
+    /// An ordinary member, which makes no decisions.
     #[default]
     Member,
-    /// For members who cannot change the log: a partition without quorum, or the survivor of a pair
-    /// until the other node is confirmed off. It only stops, demotes, notifies, monitors and fences.
+    /// The leader of members that cannot write to the replicated log. That is a partition without
+    /// quorum, or the survivor of a two-node cluster until its peer is fenced.
+    ///
+    /// A coordinator normally only stops, demotes, notifies, monitors and fences.
     Coordinator,
-    /// For the cluster.
+    /// The designated controller, which makes the decisions for the cluster.
     Dc,
 }
 
@@ -59,268 +61,209 @@ pub enum Duty {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Fault {
-    /// Its executor does not respond, and a restart has not helped.
+    /// The member's executor does not respond, even after a restart.
     Executor,
-    /// Messages do not pass between it and this node.
+    /// Messages cannot be exchanged with the member.
     Connection,
 }
 
-/// What happened.
+/// An input to the controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// corosync.conf names these nodes (at start and when it is read again).
+    /// The node list was read from `corosync.conf`, at startup or on a reload.
     Nodelist(BTreeMap<NodeId, NodeName>),
-    /// This node has just regained quorum. Until this time, the missing nodes may be a heartbeat behind.
+    /// This node has just regained quorum, and the heartbeats of missing nodes may still arrive.
     Listen {
-        /// The end of that time.
+        /// The time until which to wait for the missing nodes.
         until: Monotonic,
     },
-    /// Another view was installed.
+    /// A new membership view was installed.
     View(View),
-    /// The configuration now committed: `<cib>` without `<status>`.
+    /// A configuration was committed. The element is `<cib>` without `<status>`.
     Config(Arc<Element>),
-    /// The node records now committed, all of them.
+    /// The complete set of committed node records.
     NodeRecords(BTreeMap<NodeId, NodeRecord>),
-    /// This node decides from now on. It is the DC when it leads the log of a quorate view and has
-    /// applied all that was committed, and a coordinator when it has the lowest number of a view
-    /// without quorum. The view must have been told before.
+    /// This node becomes the DC or a coordinator. The current `View` must have been delivered
+    /// first.
+    ///
+    /// The DC is the leader of the replicated log, once it has quorum and has applied all committed
+    /// entries. A coordinator is the node with the lowest ID in a partition without quorum.
     TakeOver {
-        /// For whom it decides.
+        /// The new role.
         duty: Duty,
-        /// Lineage of the log, or of the last log known.
+        /// The last known generation of the replicated log.
         generation: Generation,
-        /// Its term, or the last one known.
+        /// The last known term of the replicated log.
         term: Term,
     },
-    /// Another node decides, or none does.
+    /// This node is no longer the DC or a coordinator.
     StepDown,
-    /// The DC's status section changed (only while another node decides).
+    /// The DC sent an update of the status section.
     Status(StatusUpdate),
-    /// A member lost its place in the status updates and wants all of it.
-    SnapshotWanted {
-        /// Who.
-        node: NodeId,
-    },
-    /// An executor spoke, through its node's daemon.
-    Executor {
-        /// Whose.
-        node: NodeId,
-        /// What they said.
-        report: ExecutorReport,
-    },
-    /// A member that comes back has gone on alone meanwhile. Comes before its history.
-    ServedAlone {
-        /// The member.
-        node: NodeId,
-    },
-    /// The channel to a member was interrupted and is back: commands may have been lost.
-    Reconnected {
-        /// To whom.
-        node: NodeId,
-    },
-    /// A member has missed its deadline. Repeated for as long as that lasts.
-    Unresponsive {
-        /// The member.
-        node: NodeId,
-        /// The reason.
-        fault: Fault,
-    },
-    /// A transient attribute differs now (also told while following).
+    /// A member missed a status update and requests the whole status section.
+    SnapshotWanted { node: NodeId },
+    /// A node's executor sent a report.
+    Executor { node: NodeId, report: ExecutorReport },
+    /// A returning member ran resources on its own while it was away. This event precedes the
+    /// member's history.
+    ServedAlone { node: NodeId },
+    /// The connection to a member was restored. Commands may have been lost.
+    Reconnected { node: NodeId },
+    /// A member has missed its response deadline. The event repeats while the fault persists.
+    Unresponsive { node: NodeId, fault: Fault },
+    /// A transient attribute changed. Every member receives this event.
     Attribute(Changed),
-    /// The scheduler answered.
+    /// The scheduler returned a plan.
     Planned {
-        /// The request's number.
+        /// The ID of the plan request.
         plan: u64,
-        /// The transition graph, `<transition_graph …>`.
+        /// The `<transition_graph>` element.
         graph: Arc<Element>,
-        /// Whether it found errors or warnings in its input.
+        /// The severity of the problems that the scheduler found in its input.
         severity: Severity,
     },
-    /// The scheduler died, hung, answered nonsense, or its plan did not pass the check.
+    /// The scheduler crashed, hung or returned an invalid plan.
     PlanFailed {
-        /// The request's number.
+        /// The ID of the plan request.
         plan: u64,
-        /// Of what.
         reason: String,
     },
-    /// The watchdog of a member will reset its host when that is without the others.
-    Guarded {
-        /// Whose.
-        node: NodeId,
-        /// What it promises.
-        watchdog: Watchdog,
-    },
-    /// A node wants to leave in order.
-    LeaveAsked {
-        /// Who.
-        node: NodeId,
-    },
-    /// A node does not want to leave any more.
-    LeaveWithdrawn {
-        /// Who.
-        node: NodeId,
-    },
-    /// A node is confirmed off, by an agent or by a human.
+    /// A member reported a watchdog that resets its host if it becomes isolated.
+    Guarded { node: NodeId, watchdog: Watchdog },
+    /// A node requests a clean shutdown.
+    LeaveAsked { node: NodeId },
+    /// A node withdrew its shutdown request.
+    LeaveWithdrawn { node: NodeId },
+    /// A fence agent or an operator confirmed that a node is fenced.
     Fenced {
-        /// Who.
         node: NodeId,
-        /// Which boot was asked for; none = a human vouches for a node that is not here.
+        /// The targeted boot, or `None` if an operator confirmed that an absent node is off.
         boot: Option<BootId>,
-        /// Who says so and why it is to be believed.
+        /// The evidence for the fencing, such as the device or user that confirmed it.
         proof: String,
     },
-    /// A member was cut off from its storage or network before this node became the DC. The log lacks this record.
+    /// A member was cut off from its storage or network before this node became the DC. The record
+    /// is not in the replicated log yet.
     CutOff(NodeRecord),
     /// The nodes that any member's fencer is fencing.
     BeingFenced(BTreeSet<NodeId>),
-    /// A node was switched on, or has its storage back.
+    /// A node was powered on or regained access to its storage.
     Unfenced {
-        /// Who.
         node: NodeId,
-        /// Which boot was asked for: a later one needs it anew.
+        /// The targeted boot. A later boot must be unfenced again.
         boot: BootId,
     },
-    /// A fencing or unfencing that was asked for came to nothing.
+    /// A requested fencing or unfencing failed.
     FencingFailed {
-        /// Who.
         node: NodeId,
-        /// Which boot was asked for.
+        /// The targeted boot.
         boot: BootId,
-        /// It should have switched the node off; else on.
+        /// `true` for a fencing, `false` for an unfencing.
         ends_boot: bool,
-        /// Why, in words for people.
+        /// A human-readable error message.
         reason: String,
     },
-    /// Forget failures (and what the executor knows, so that it is probed again).
+    /// A user requests that failures and history be cleared, so that the resources are probed
+    /// again.
     Cleanup(Cleanup),
-    /// Pretend that a resource failed (`crm_resource --fail`).
-    Fail {
-        /// Where.
-        node: NodeId,
-        /// What.
-        resource: ResourceId,
-    },
-    /// Plan, even if nothing changed (`crm_resource --cleanup`'s tail, a human's wish).
-    Replan {
-        /// Why.
-        reason: String,
-    },
-    /// Time passed.
+    /// A user injects a resource failure (`crm_resource --fail`).
+    Fail { node: NodeId, resource: ResourceId },
+    /// A new plan is requested even if nothing has changed.
+    Replan { reason: String },
+    /// A timer expired.
     Tick,
 }
 
-/// What to forget.
+/// A request to clear failures and operation history.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cleanup {
-    /// A resource, group or clone by its id; none = all.
+    /// The ID of a primitive, group or clone, or `None` for all resources.
     pub resource: Option<ResourceId>,
-    /// A node; none = all.
+    /// The node, or `None` for all nodes.
     pub node: Option<NodeId>,
-    /// Only failures of this operation.
+    /// The operation whose fail counts are cleared, or `None` for all operations.
     pub operation: Option<OperationName>,
-    /// Only where something failed (`cleanup`), else everywhere (`refresh`).
+    /// `true` to clear only failed resources (`cleanup`), `false` to clear all (`refresh`).
     pub only_failed: bool,
 }
 
-/// How bad the scheduler found its input; decides the name of the saved file.
+/// The severity of the problems in a scheduler input. It determines the name of the saved file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Severity {
-    /// Nothing to remark: `pe-input`.
+    /// No problems. The input is saved as `pe-input`.
     #[default]
     Good,
-    /// With warnings: `pe-warn`.
+    /// Warnings only. The input is saved as `pe-warn`.
     Warning,
-    /// With errors, or no plan: `pe-error`.
+    /// Errors or a scheduler failure. The input is saved as `pe-error`.
     Error,
 }
 
-/// What must now be done, in order.
+/// An action that the controller's caller must perform. Effects must be performed in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Tell a node's executor.
-    Executor {
-        /// Whose.
-        node: NodeId,
-        /// What.
-        command: ExecutorCommand,
-    },
-    /// Propose this to the log; `Event::NodeRecords` tells when it is committed.
+    /// Send a command to a node's executor.
+    Executor { node: NodeId, command: ExecutorCommand },
+    /// Propose this record to the replicated log. `Event::NodeRecords` reports the commit.
     Record(NodeRecord),
-    /// Tell all other members; this node's own copy has it already.
+    /// Broadcast a status update that has already been applied locally.
     Status(StatusUpdate),
-    /// Tell one member all of it.
-    Snapshot {
-        /// Whom.
-        node: NodeId,
-        /// A whole section.
-        update: StatusUpdate,
-    },
-    /// Ask the DC for the whole status section: an update was missed.
+    /// Send the whole status section to one member.
+    Snapshot { node: NodeId, update: StatusUpdate },
+    /// Request the whole status section from the DC, because an update was missed.
     WantSnapshot,
-    /// Ask the scheduler. At most one request is open; a newer one makes the older void.
+    /// Run the scheduler. A new request supersedes any outstanding one.
     Plan {
-        /// The request's number.
+        /// The ID of the plan request.
         plan: u64,
-        /// Configuration and status, with have-quorum and dc-uuid.
+        /// The CIB, including the status section, `have-quorum` and `dc-uuid`.
         document: Arc<Element>,
-        /// The instant to plan for.
+        /// The time at which rules and expirations are evaluated.
         now: WallTime,
     },
-    /// Keep this input on disk.
+    /// Save a scheduler input to disk.
     SaveInput {
-        /// The request's number.
+        /// The ID of the plan request.
         plan: u64,
-        /// Which series.
+        /// The severity, which selects the file series.
         severity: Severity,
-        /// The input.
+        /// The CIB that was passed to the scheduler.
         document: Arc<Element>,
-        /// The instant it was planned for.
+        /// The time for which the plan was computed.
         now: WallTime,
     },
-    /// Give this to the attributes (`attributes::Event::Set`).
+    /// Pass this request to the attribute store as `attributes::Event::Set`.
     SetAttribute(SetAttribute),
-    /// The configuration lacks this: write it.
+    /// Write these missing entries to the configuration.
     Configure(Vec<Wish>),
-    /// These IP addresses were on two nodes. Have the node that kept each one tell its neighbours.
+    /// Announce these IP addresses from the nodes that hold them, because they were active on two
+    /// nodes.
     Announce(Vec<String>),
-    /// The node has nothing running and its record says so: let it go.
-    MayLeave {
-        /// Who.
-        node: NodeId,
-    },
-    /// The plan wants a node fenced or unfenced; to be answered by `Event::Fenced`, `Event::Unfenced`
-    /// or `Event::FencingFailed`.
+    /// Allow a leaving node to shut down. Its resources have been stopped.
+    MayLeave { node: NodeId },
+    /// Fence or unfence a node. The caller must respond with `Event::Fenced`, `Event::Unfenced` or
+    /// `Event::FencingFailed`.
     Fence {
-        /// Whom.
         node: NodeId,
-        /// In which boot; to be told with the answer, which proves nothing of another one.
+        /// The targeted boot. The response must include it, because the result is valid only for
+        /// this boot.
         boot: BootId,
-        /// `reboot`, `off` or `on`.
+        /// The fence action: `reboot`, `off` or `on`.
         action: String,
-        /// What the device waits on top of its own delay (`priority-fencing-delay`).
+        /// The `priority-fencing-delay`, which is added to the device's own delay.
         delay_ms: u64,
     },
-    /// The new plan has only these nodes fenced: what was asked for others, and has not begun, is needless.
+    /// Cancel all fencings that have not started, except those of these nodes.
     KeepFencings(BTreeSet<NodeId>),
-    /// A line of the journal, to be logged, too.
+    /// Append an entry to the journal and log it.
     Journal(JournalEntry),
 }
 
-/// Something the configuration should say.
+/// An entry that the DC adds to the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Wish {
     /// A property in `cib-bootstrap-options`.
-    Property {
-        /// Its name.
-        name: String,
-        /// Its value.
-        value: String,
-    },
-    /// A `<node id uname>` in `<nodes>`.
-    Node {
-        /// Its number.
-        id: NodeId,
-        /// Its name.
-        name: NodeName,
-    },
+    Property { name: String, value: String },
+    /// A `<node>` element in `<nodes>`.
+    Node { id: NodeId, name: NodeName },
 }

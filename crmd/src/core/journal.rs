@@ -1,5 +1,5 @@
-//! The event journal: what happened, which plan, why, who asked. Typed, so that it can be searched
-//! later; `Display` gives the sentence for people.
+//! The entries of the cluster's event journal. They are structured for searching, and `Display`
+//! formats them for users.
 
 use std::fmt;
 
@@ -7,164 +7,119 @@ use serde::{Deserialize, Serialize};
 
 use model::{BootId, ExecStatus, NodeName, OcfCode, ResourceId, WallTime};
 
-/// One line of the journal.
+/// A timestamped journal event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JournalEntry {
-    /// When, by the DC's wall clock.
+    /// The time of the event on the DC's wall clock.
     pub time: WallTime,
-    /// What happened.
     pub what: What,
 }
 
-/// What happened. Each variant carries its reason.
+/// An event recorded in the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum What {
-    /// This node began to decide for the cluster.
+    /// A node became the DC or a coordinator.
     TookOver {
-        /// Who.
         dc: NodeName,
-        /// With the log behind it, or only as coordinator of a partition without quorum.
+        /// `false` if the node only coordinates a partition without quorum.
         quorate: bool,
     },
-    /// A member's history is known.
+    /// A member joined and reported its operation history.
     Joined {
-        /// Who.
         node: NodeName,
-        /// In which boot.
         boot: BootId,
-        /// Operations still running there, taken over.
+        /// The number of already running operations that the DC adopted.
         adopted: usize,
     },
-    /// A member did not answer the join; it is planned as possibly running its resources.
-    Silent {
-        /// Who.
-        node: NodeName,
-    },
-    /// A member is gone.
+    /// A member did not respond to the join request. Its resources are assumed to be active.
+    Silent { node: NodeName },
+    /// A member left the cluster or was lost.
     Lost {
-        /// Who.
         node: NodeName,
-        /// Whether it had left in order.
+        /// `true` if the node shut down cleanly.
         orderly: bool,
     },
-    /// A plan is being carried out.
+    /// The execution of a plan started.
     Plan {
-        /// Its number.
         plan: u64,
-        /// What made it necessary.
+        /// The events that triggered the plan.
         reasons: Vec<String>,
-        /// `start web on ser2`, what changes something first.
+        /// The action descriptions, such as `start web on ser2`. Probes and monitors come last.
         actions: Vec<String>,
     },
-    /// A plan was broken off; operations under way finish.
-    Aborted {
-        /// Its number.
-        plan: u64,
-        /// Why.
-        reason: String,
-    },
-    /// A plan ran to its end.
+    /// A plan was aborted. Its running operations still finish.
+    Aborted { plan: u64, reason: String },
+    /// A plan finished.
     Finished {
-        /// Its number.
         plan: u64,
-        /// Actions confirmed.
+        /// The number of completed actions.
         done: usize,
-        /// Actions that could not be carried out.
+        /// The number of actions that failed or did not run.
         skipped: usize,
     },
-    /// The scheduler gave no plan: nothing is executed and nobody fenced.
-    PlanFailed {
-        /// The request's number.
-        plan: u64,
-        /// What it died of.
-        reason: String,
-    },
-    /// An operation came to its end.
+    /// The scheduler produced no plan, so no actions or fencings are executed.
+    PlanFailed { plan: u64, reason: String },
+    /// An operation finished.
     Operation {
-        /// The resource.
         resource: ResourceId,
-        /// Where.
         node: NodeName,
-        /// `start`, `monitor` …
+        /// The action name, such as `start` or `monitor`.
         action: String,
-        /// Milliseconds between repetitions; 0 = once.
+        /// The interval in milliseconds, or 0 for a non-recurring operation.
         interval_ms: u64,
         /// The agent's exit status.
         rc: i32,
-        /// The one that was wanted.
+        /// The expected exit status.
         target_rc: i32,
-        /// How the execution went.
+        /// The execution status, such as done or timed out.
         status: ExecStatus,
-        /// The agent's own words, or ours.
+        /// The exit reason from the agent or the executor.
         exit_reason: String,
-        /// Whether this is what the plan wanted.
+        /// `true` if the result is the one that the plan expected.
         expected: bool,
-        /// Milliseconds it took.
         exec_time_ms: u64,
     },
-    /// A failure was counted.
+    /// A resource's fail count increased.
     FailCount {
-        /// The resource.
         resource: ResourceId,
-        /// Where.
         node: NodeName,
-        /// `monitor_10000`.
+        /// The operation name and interval, such as `monitor_10000`.
         operation: String,
         /// The new count, or `INFINITY`.
         count: String,
     },
     /// Failures and history of a resource were cleared.
     Cleared {
-        /// The resource.
         resource: ResourceId,
-        /// Where.
         node: NodeName,
-        /// Who asked: `cleanup`, `refresh`, `plan`.
+        /// The trigger: `cleanup`, `refresh` or `plan`.
         by: String,
     },
-    /// A fencing was wanted and could not be had.
-    FencingFailed {
-        /// Whom.
-        node: NodeName,
-        /// Why not.
-        reason: String,
-    },
-    /// A node is confirmed off.
+    /// A fencing failed.
+    FencingFailed { node: NodeName, reason: String },
+    /// A node was fenced.
     Fenced {
-        /// Whom.
         node: NodeName,
-        /// Why that is to be believed.
+        /// The evidence for the fencing, such as the device or user that confirmed it.
         proof: String,
     },
-    /// Somebody changed the configuration.
+    /// A user changed the configuration.
     Changed {
-        /// The user.
         user: String,
-        /// Where, and with which tool: `ser1/pcs`.
+        /// The originating node and tool, such as `ser1/pcs`.
         client: String,
-        /// What, a phrase each.
+        /// A short description of each change.
         changes: Vec<String>,
-        /// So many more are not listed.
+        /// The number of changes omitted from `changes`.
         more: usize,
     },
-    /// Something happened on one node that an operator should know.
-    Warned {
-        /// Where.
-        node: NodeName,
-        /// What.
-        text: String,
-    },
-    /// A node asked to leave.
-    LeaveAsked {
-        /// Who.
-        node: NodeName,
-    },
-    /// A node has nothing running any more and may leave.
-    MayLeave {
-        /// Who.
-        node: NodeName,
-    },
+    /// A node reported a warning.
+    Warned { node: NodeName, text: String },
+    /// A node requested a clean shutdown.
+    LeaveAsked { node: NodeName },
+    /// A leaving node has stopped its resources and may shut down.
+    MayLeave { node: NodeName },
 }
 
 impl fmt::Display for What {
@@ -236,7 +191,7 @@ impl fmt::Display for What {
                 Ok(())
             }
             Self::FailCount { resource, node, operation, count } => {
-                // `start_0`, `monitor_10000`
+                // Strip the interval from a name such as `monitor_10000`.
                 let action = operation.rsplit_once('_').map_or(&**operation, |(action, _)| action);
                 write!(f, "fail count of {resource} on {node} is {count} after a failed {action}")
             }
@@ -269,7 +224,7 @@ impl fmt::Display for What {
 }
 
 impl What {
-    /// Returns the resource the entry is about, for the log's field.
+    /// Returns the resource that the event concerns, for structured logging.
     pub fn resource(&self) -> Option<&ResourceId> {
         match self {
             Self::Operation { resource, .. }
@@ -292,7 +247,7 @@ impl What {
         }
     }
 
-    /// Returns the node the entry is about, for the log's field.
+    /// Returns the node that the event concerns, for structured logging.
     pub fn node(&self) -> Option<&NodeName> {
         match self {
             Self::TookOver { dc: node, .. }

@@ -1,4 +1,5 @@
-//! Letting nodes leave in order: their resources are stopped, the log says so, and then they may go.
+//! Clean node shutdown. A node may leave once its resources are stopped and the replicated log
+//! records that.
 
 use model::NodeId;
 use pengine::status::Status;
@@ -24,7 +25,7 @@ impl Controller {
         let was_leaving = self.members.stay(node);
         let member = self.view.members.get(&node).map(|member| member.boot);
         if let Some(boot) = member.filter(|_| self.decides()) {
-            // its record may say already that it runs nothing
+            // The node's record may already be `Clean`, so make it `Active` again.
             self.propose_active(now, node, boot, false, out);
         }
         if self.decides() && (was_leaving || self.attributes.get(node, SHUTDOWN).is_some()) {
@@ -34,7 +35,8 @@ impl Controller {
         }
     }
 
-    /// Records that a plan has stopped all that it may stop on a leaving node, then lets the node go.
+    /// Executes a plan's shutdown action by recording the node as `Clean`. The node may leave once
+    /// the record is committed.
     pub(super) fn let_go(
         &mut self,
         now: Now,
@@ -45,7 +47,8 @@ impl Controller {
         let Some(member) = self.view.members.get(&node) else { return };
         let boot = member.boot;
         if self.duty() == Duty::Coordinator {
-            // the log cannot take it: the others will have to make sure of this node
+            // A coordinator cannot write the record, so the other nodes will have to fence this
+            // node.
             self.may_leave(now, node, out);
             return;
         }
@@ -55,9 +58,10 @@ impl Controller {
         self.release_leavers(now, out);
     }
 
-    /// Lets those go whose records say that they run nothing. While more such records are on
-    /// their way everybody stays, since each who goes may take the quorum with it; so does
-    /// everybody when all want to leave.
+    /// Allows the leaving nodes with a committed `Clean` record to shut down.
+    ///
+    /// Each departure may cost quorum, so no node leaves while another `Clean` record is pending.
+    /// If all members are leaving, all must be `Clean` first.
     pub(super) fn release_leavers(&mut self, now: Now, out: &mut Vec<Effect>) {
         let clean = |node: &NodeId| {
             self.records.proposed(*node).is_none()
@@ -70,7 +74,7 @@ impl Controller {
         if self.records.clean_on_its_way() || (all_leave && !members.all(clean)) {
             return;
         }
-        // this node itself goes last: it is the one who lets the others go
+        // The local node leaves last, because it releases the others.
         let me = self.identity.me;
         let mut free: Vec<NodeId> = self.members.leaving().filter(clean).collect();
         free.sort_by_key(|node| *node == me);

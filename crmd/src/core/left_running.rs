@@ -1,8 +1,10 @@
-//! Resources that a node leaves running when it stops in order, for example in maintenance mode.
+//! Tracks the resources that stay active when their node shuts down cleanly, for example in
+//! maintenance mode.
 //!
-//! The node's record lists them, so the list survives the loss of the DC and a restart of all nodes. While the node
-//! is away, the status section shows them in a history that no executor wrote, and the scheduler leaves them alone.
-//! An entry ends with a probe on that node, with a fencing or a confirmation, or with a new boot.
+//! The node's record lists them, so the list survives a DC failure or a full cluster restart. While
+//! the node is away, the status section shows them in a synthetic history, and the scheduler does
+//! not touch them. A probe on that node, a fencing, a manual confirmation or a reboot clears an
+//! entry.
 
 use std::collections::BTreeSet;
 
@@ -20,9 +22,9 @@ use super::runner::{ActionState, Runner};
 use super::status::StatusChange;
 
 impl Controller {
-    /// Returns the resources that may be active on a member that leaves now.
+    /// Returns the resources that may still be active on a leaving member.
     ///
-    /// `status` caches the scheduler's reading of the histories, which serves all nodes that leave together.
+    /// `status` caches the scheduler's view of the cluster across calls for several nodes.
     pub(super) fn find_left_running(
         &self,
         now: Now,
@@ -34,13 +36,13 @@ impl Controller {
         }
         let histories = self.section.state_of(node).and_then(|s| s.at(&["lrm", "lrm_resources"]));
         let candidates = histories.into_iter().flat_map(Element::children).filter(|history| {
-            // a fence device is only monitored, nothing of it runs
+            // A fence device has no running service.
             history.get("class") != Some("stonith") && !is_plainly_stopped(history)
         });
         let mut found = self.unprobed(node, boot);
         let node_id = node.to_string();
         for history in candidates {
-            // only the scheduler knows which failures leave a resource active
+            // Only the scheduler can determine which failures leave a resource active.
             let status = status.get_or_insert_with(|| self.read_status(now));
             let mut running =
                 status.nodes.iter().filter(|n| n.id == node_id).flat_map(|n| &n.running);
@@ -84,10 +86,11 @@ impl Controller {
         self.planning_document().map(read).unwrap_or_default()
     }
 
-    /// Returns the resources that a node left running earlier in this boot, and that were not probed since.
+    /// Returns the resources that a node left running earlier in this boot and that have not been
+    /// probed since.
     pub(super) fn unprobed(&self, node: NodeId, boot: BootId) -> Vec<LeftRunning> {
         let record = self.records.get(node).filter(|record| record.boot == boot);
-        // a resource that was deleted meanwhile is never probed
+        // A resource that has been deleted from the configuration is never probed.
         let is_configured = |id: &str| {
             self.config.document().is_none_or(|config| config.find_id(base_id(id)).is_some())
         };
@@ -99,7 +102,7 @@ impl Controller {
         record.into_iter().flat_map(|r| &r.left_running).filter(is_unprobed).cloned().collect()
     }
 
-    /// Removes the resources that have been probed from the records of members.
+    /// Removes the probed resources from the `left_running` lists of the members' records.
     pub(super) fn forget_probed(&mut self, now: Now, out: &mut Vec<Effect>) {
         let pruned: Vec<NodeRecord> = self
             .records
@@ -127,7 +130,8 @@ impl Controller {
         self.emit(StatusChange::History { node, boot, executor, records }, out);
     }
 
-    /// Returns `true` if a node's history lists what it left running, and is not that of an executor.
+    /// Returns `true` if a node's history is the synthetic one that lists the resources it left
+    /// running.
     pub(super) fn shows_left_running(&self, node: NodeId) -> bool {
         self.section.state_of(node).is_some_and(pengine::lists_left_running)
     }
@@ -154,13 +158,13 @@ impl Controller {
         }
     }
 
-    /// Returns `true` while an operation other than a recurring monitor is under way on a node.
+    /// Returns `true` if a non-recurring operation is in flight on the node.
     pub(super) fn has_operation_on(&self, node: NodeId) -> bool {
         self.in_flight.keys().any(|key| key.node == node && key.runs_once())
     }
 
-    /// Returns the resources that a node left promoted and that a plan has yet to probe there. Such a probe may not be
-    /// under way yet, because it waits for the node's unfencing.
+    /// Returns the resources that a node left promoted and whose planned probe there has not
+    /// started. Such a probe may be waiting for the node's unfencing.
     pub(super) fn left_promoted(&self, runner: &Runner) -> BTreeSet<String> {
         let is_probe_open = |node: NodeId, resource: &str| {
             runner.graph().actions.values().any(|action| {
@@ -182,17 +186,17 @@ impl Controller {
     }
 }
 
-/// Returns the id of a resource without the number of its instance.
+/// Returns a resource ID without its clone instance number.
 pub(super) fn base_id(id: &str) -> &str {
     id.split_once(':').map_or(id, |(base, _)| base)
 }
 
-/// Returns the operation and the exit code of each entry of a history, the newest first.
+/// Returns the action and exit code of each history entry, newest first.
 fn newest_first(history: &Element) -> Vec<(AgentAction, Option<OcfCode>)> {
     let number = |entry: &Element, name: &str| entry.get(name)?.parse::<i64>().ok();
     let mut entries: Vec<&Element> = history.children().collect();
     entries.sort_by_key(|entry| {
-        // a pending operation has no call id yet
+        // A pending operation has no call ID yet and counts as the newest.
         let call = number(entry, "call-id").filter(|id| *id >= 0).unwrap_or(i64::MAX);
         std::cmp::Reverse((call, number(entry, "last-rc-change")))
     });
@@ -213,7 +217,8 @@ fn is_plainly_stopped(history: &Element) -> bool {
     )
 }
 
-/// Returns whether the newest entry that shows a role may mean promoted, or `None` if no entry shows a role.
+/// Returns `Some(true)` if the newest entry that implies a role may mean promoted. Returns `None`
+/// if no entry implies a role.
 fn is_promoted(history: &Element) -> Option<bool> {
     use AgentAction::{Demote, Monitor, Promote, Start, Stop};
     use OcfCode::{DegradedPromoted, FailedPromoted, NotRunning, RunningPromoted};

@@ -1,4 +1,5 @@
-//! Who is in: taking over, joining members, losing them, letting them go.
+//! Membership handling in the controller: taking over as DC, and joining, losing and removing
+//! nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +18,7 @@ use super::state::{Fencings, MemberState, Quarantines, Reunion, SHUTDOWN, Urgenc
 use super::status::{self, Presence, StatusChange};
 
 impl Controller {
-    /// Begins to decide: for the cluster, or for a partition without quorum.
+    /// Makes this node the DC or a coordinator, and requests the history of every member.
     pub(super) fn take_over(
         &mut self,
         now: Now,
@@ -30,14 +31,14 @@ impl Controller {
         self.step_down();
         let same_term = self.mandate.begin(now.monotonic, duty, (generation, term), quorate);
         if !same_term || duty != Duty::Dc {
-            // what was proposed in this term is still on its way
+            // Proposals can still be committed only if this node remains the DC in the same term.
             self.records.forget_proposed();
         }
         self.section.begin_sequence(now, self.identity.me);
         let had_resources = self.view.members.keys().any(|node| self.may_start(*node));
         self.planning.note_resources(had_resources);
         Self::journal(now, What::TookOver { dc: self.name(self.identity.me), quorate }, out);
-        // the questions go first, since a large section is some time on its way
+        // Send the join requests first, because a large status section takes time to transfer.
         let members: Vec<Member> = self.view.members.values().cloned().collect();
         for member in members {
             self.ask_to_join(now, &member, out);
@@ -56,7 +57,7 @@ impl Controller {
         self.want_plan(now, Urgency::Now, reason.to_owned());
     }
 
-    /// Stops deciding; what is under way goes on without this node.
+    /// Gives up the DC or coordinator role. Operations that are already running continue.
     pub(super) fn step_down(&mut self) {
         self.mandate.end();
         self.planning.stop();
@@ -65,13 +66,14 @@ impl Controller {
         self.fencings = Fencings::default();
         self.quarantines = Quarantines::default();
         self.reunion = Reunion::None;
-        // who is leaving is known by the attribute, which every member has
+        // Rebuild the set of leaving nodes from the replicated `shutdown` attribute.
         let attributes = &self.attributes;
         let leaving = attributes.nodes().filter(|node| attributes.get(*node, SHUTDOWN).is_some());
         self.members.begin_anew(leaving.collect());
     }
 
-    /// Who went under the last DC left its wish to leave behind; who left in order, everything.
+    /// Clears the `shutdown` attribute of nodes that left under the previous DC. For nodes known to
+    /// be down, clears all transient attributes.
     fn forget_wishes_of_the_absent(&mut self, out: &mut Vec<Effect>) {
         let members = &self.view.members;
         let absent: Vec<NodeId> =
@@ -86,8 +88,8 @@ impl Controller {
         }
     }
 
-    /// Makes the status section what this node knows for certain: members, lost nodes, attributes.
-    /// Histories are replaced as the members answer the join.
+    /// Rebuilds the node states and attributes in the status section from local knowledge.
+    /// Histories are replaced later, as the members join.
     fn rebuild_status(&mut self, now: Now, out: &mut Vec<Effect>) {
         let known: BTreeSet<NodeId> = self
             .status()
@@ -129,18 +131,19 @@ impl Controller {
         self.absence(node)
     }
 
-    /// Returns how a node that is not in the view stands, by its record.
+    /// Returns the state of a node that is not a member, based on its record.
     fn absence(&self, node: NodeId) -> Presence {
         match self.records.get(node) {
             Some(record) if record.may_run() => Presence::Lost,
             Some(_) => Presence::Down,
-            // nothing was ever started on it by this log; whether it is to be fenced is the
-            // scheduler's decision (startup-fencing)
+            // The node has no record, so the scheduler decides whether to fence it
+            // (`startup-fencing`).
             None => Presence::Lost,
         }
     }
 
-    /// Tells whether what the section says of a node's resources may still be true.
+    /// Returns `true` if the node's history in the status section belongs to its current boot and
+    /// may still be valid.
     fn history_may_hold(&self, node: NodeId, presence: Presence) -> bool {
         let state = self.section.state_of(node);
         let told = state.and_then(|state| state.get("boot-id")).unwrap_or_default();
@@ -154,8 +157,8 @@ impl Controller {
         boot.is_some_and(|boot| boot.to_string() == told)
     }
 
-    /// Answers another view: members that came are asked for their history, those that went are
-    /// planned for at once.
+    /// Handles a new membership view. Requests the history of new members, and replans immediately
+    /// for lost members.
     pub(super) fn view_changed(&mut self, now: Now, view: View, out: &mut Vec<Effect>) {
         self.had_quorum |= view.quorate;
         let old = std::mem::replace(&mut self.view, view);
@@ -164,8 +167,8 @@ impl Controller {
             return;
         }
         if old.quorate != self.view.quorate {
-            // nothing planned before may be sent any more; a DC that has its quorum back begins
-            // anew, all others are told their new duty by another event
+            // A quorum change invalidates all planned actions. A DC that regains quorum takes over
+            // again here. Other nodes get their new role from a separate event.
             let mandate = self.mandate.clone();
             self.step_down();
             self.mandate = mandate;
@@ -194,7 +197,7 @@ impl Controller {
             .cloned()
             .collect();
         if came.iter().any(|member| !old.members.contains_key(&member.id)) {
-            // A plan that is being made takes such a node for lost, and would fence it although it is back.
+            // A plan that is being computed treats the returned node as lost and would fence it.
             self.planning.discard_answer();
         }
         for member in came {
@@ -213,7 +216,8 @@ impl Controller {
         }
         let record = self.records.get(node);
         let orderly = record.is_some_and(|r| !r.may_run() && r.boot == member.boot);
-        // came back under another boot before it was missed: what ran is gone
+        // If the node is still a member, it rebooted before its loss was detected, so its resources
+        // are gone.
         let reborn = self.view.members.contains_key(&node);
         Self::journal(now, What::Lost { node: member.name.clone(), orderly }, out);
         if orderly || reborn {
@@ -229,12 +233,14 @@ impl Controller {
             self.show_left_running(node, out);
         }
         let what = if orderly { "left" } else { "is lost" };
-        // a recovery waits for nothing; who left in order has nothing to recover
+        // Plan immediately, so that recovery is not delayed.
         self.want_plan(now, Urgency::Now, format!("{} {what}", member.name));
     }
 
-    /// Returns `true` if a member's former boot was fenced and this one has never joined. The fence device may have hit
-    /// it, too. A node of a pair is excepted, because it may go on alone.
+    /// Returns `true` if a member's previous boot was fenced and its current boot never joined. The
+    /// same fencing may have hit the new boot too.
+    ///
+    /// This never applies to a two-node cluster, where a node may run resources on its own.
     fn was_never_active(&self, member: &Member) -> bool {
         let follows_fencing =
             |record: &NodeRecord| record.state == RecordState::Fenced && record.boot != member.boot;
@@ -253,12 +259,12 @@ impl Controller {
         }
     }
 
-    /// Takes a member in that came while this node decides.
+    /// Starts the join of a new member.
     fn invite(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let node = member.id;
         self.expect_reunion(node);
         if self.members.has_restarted(member) {
-            // the node daemon that asked to leave is no more
+            // A shutdown request does not survive a restart of the node daemon.
             self.leave_withdrawn(now, node, out);
         }
         let since = self.ask_to_join(now, member, out);
@@ -272,7 +278,7 @@ impl Controller {
         }
     }
 
-    /// Asks a member for its history; returns since when it is in.
+    /// Requests a member's history. Returns the time at which it became a member.
     fn ask_to_join(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) -> WallTime {
         let node = member.id;
         let since = self.members.invite(now, member);
@@ -280,7 +286,8 @@ impl Controller {
         since
     }
 
-    /// Asks a member again for everything, since commands or answers may have been lost.
+    /// Requests a member's history again and resends the status section, because messages may have
+    /// been lost.
     pub(super) fn reconnected(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let decides = self.decides();
         let Some(member) = self.members.get_mut(node).filter(|_| decides) else { return };
@@ -291,8 +298,8 @@ impl Controller {
         self.command(node, out, |authority| ExecutorCommand::Join { authority });
     }
 
-    /// A node's executor obeys somebody else: nothing is sent there but the question, now and then,
-    /// whether they still do.
+    /// Handles an executor that follows a DC with a higher term. Its node then receives only
+    /// periodic join requests.
     pub(super) fn shut_out(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let Some(member) = self.members.get_mut(node) else { return };
         if !member.shut_out(now.monotonic) {
@@ -309,14 +316,14 @@ impl Controller {
         self.want_plan(now, Urgency::Now, format!("the executor of {name} obeys somebody else"));
     }
 
-    /// Sends nothing to a node for a while whose executor does not know yet that there is a quorum.
+    /// Pauses commands to a node whose executor has not yet learned that there is quorum.
     pub(super) fn hold(&mut self, now: Now, node: NodeId) {
         if let Some(member) = self.members.get_mut(node) {
             member.hold(now.monotonic);
         }
     }
 
-    /// Gives up waiting for members that do not answer, and asks them again now and then.
+    /// Retries the joins of paused members, and marks members with an overdue join as unresponsive.
     pub(super) fn check_members(&mut self, now: Now, out: &mut Vec<Effect>) {
         for node in self.members.release_held(now.monotonic) {
             self.reconnected(now, node, out);
@@ -326,7 +333,7 @@ impl Controller {
         }
     }
 
-    /// Marks a member as silent, and asks it to join again.
+    /// Marks a member as unresponsive and sends it another join request.
     pub(super) fn give_up_on(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let Some(member) = self.members.get_mut(node) else { return };
         let presence = Presence::Pending(member.since());
@@ -344,16 +351,16 @@ impl Controller {
         self.members.deadline().into_iter().chain(first).min()
     }
 
-    /// Returns when the first plan is made at the latest, if it is still to come and somebody of
-    /// the nodelist is missing. Where members had resources already, nothing is waited for.
+    /// Returns the deadline for the first plan while expected nodes have not joined
+    /// (`dc-deadtime`). Returns `None` if planning has begun or members may already run resources.
     pub(super) fn first_plan_at(&self) -> Option<Monotonic> {
         let starts = self.duty() == Duty::Dc || self.ignores_missing_quorum();
         let waits = starts && !self.planning.has_begun() && self.not_joined().next().is_some();
         waits.then(|| self.mandate.since() + self.config.options().dc_deadtime_ms)
     }
 
-    /// Returns the nodes of the nodelist and the view that have not joined, but none that is confirmed
-    /// off: nobody expects it.
+    /// Returns the configured nodes and members that have not joined. Absent nodes that were fenced
+    /// are excluded.
     pub(super) fn not_joined(&self) -> impl Iterator<Item = NodeId> {
         let all: BTreeSet<NodeId> =
             self.nodelist.keys().chain(self.view.members.keys()).copied().collect();
@@ -366,7 +373,7 @@ impl Controller {
         all.into_iter().filter(move |node| is_expected(node))
     }
 
-    /// Takes in what a member's executor knows.
+    /// Processes the operation history that a member sent in response to a join request.
     pub(super) fn history_told(
         &mut self,
         now: Now,
@@ -396,7 +403,8 @@ impl Controller {
         let adopted = self.take_in_operations(now, node, &records, asked_at, out);
         self.propose_active(now, node, boot, first, out);
         if first && self.members.is_leaving(node) && self.attributes.get(node, SHUTDOWN).is_none() {
-            // it asked while its former boot was being fenced, and the confirmation cleared its attributes
+            // The node requested to leave while its previous boot was being fenced, and the fencing
+            // cleared its attributes.
             self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
         }
         if first {
@@ -408,7 +416,8 @@ impl Controller {
         let has_changed =
             !status::same_history(before.as_deref(), self.history_of(node).as_deref());
         if first || has_changed {
-            // A plan that is being made could start or promote what is active on this node.
+            // A plan that is being computed could start or promote a resource that is active on
+            // this node.
             self.planning.discard_answer();
         }
         if first {
@@ -419,7 +428,8 @@ impl Controller {
         self.continue_reunion(now, node, out);
     }
 
-    /// Has the log say that a host ends without the others: who starts later has not heard the host.
+    /// Stores a member's watchdog and adds it to the node's record, so that a later DC also knows
+    /// about it.
     pub(super) fn guarded(
         &mut self,
         now: Now,
@@ -431,7 +441,7 @@ impl Controller {
         self.record_watchdog(now, node, out);
     }
 
-    /// Adds the watchdog of a member to its record, if resources may run there.
+    /// Adds a member's watchdog to its record if the record is `Active`.
     fn record_watchdog(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let boot = self.view.members.get(&node).map(|member| member.boot);
         let is_active = |boot: &BootId| {
@@ -443,7 +453,7 @@ impl Controller {
         }
     }
 
-    /// Returns the watchdog that a member has in this incarnation of its node daemon.
+    /// Returns the watchdog reported by the current incarnation of a member's node daemon.
     fn watchdog_of(&self, node: NodeId) -> Option<Watchdog> {
         let member = self.view.members.get(&node)?;
         let is_of_this_life = |watchdog: &Watchdog| watchdog.life == member.incarnation;
@@ -452,10 +462,12 @@ impl Controller {
         told.or_else(|| recorded?.watchdog.filter(is_of_this_life))
     }
 
-    /// Has the log say that resources may run in a boot, before any is started there. A boot that
-    /// is condemned gets nothing, nor does one that was confirmed off, unless it was away then and has just
-    /// joined: whoever confirmed it was wrong. One that leaves and is recorded to run nothing may be gone
-    /// before the log has taken it.
+    /// Proposes an `Active` record for a boot, which must be committed before any resource starts
+    /// there.
+    ///
+    /// A condemned boot is never made active. A fenced boot is made active only if it was absent
+    /// when fenced and has just joined, which disproves the fencing. A leaving node with a `Clean`
+    /// record is skipped, because it may be gone before the commit.
     pub(super) fn propose_active(
         &mut self,
         now: Now,
@@ -469,7 +481,7 @@ impl Controller {
             let begins_anew = match record.state {
                 RecordState::Clean => true,
                 RecordState::Fenced => has_joined && !record.stays,
-                // nothing is started before the record says which watchdog is there
+                // Resources may start only after the record names the current watchdog.
                 RecordState::Active => record.watchdog != watchdog,
                 RecordState::Condemned => false,
             };
@@ -477,7 +489,8 @@ impl Controller {
         });
         let clean = |record: &NodeRecord| record.boot == boot && record.state == RecordState::Clean;
         let goes = self.members.is_leaving(node) && self.records.get(node).is_some_and(clean);
-        // what the log takes last counts
+        // The last committed record wins, so do not override a pending record that must remain in
+        // effect.
         let is_on_its_way = self.records.proposed(node).is_some_and(|record| {
             let gives_way = match record.state {
                 RecordState::Active => true,
@@ -494,8 +507,11 @@ impl Controller {
         }
     }
 
-    /// Returns the members that may run resources and have not told this DC their history. A former DC may have started
-    /// or promoted anything there. Such a member answers, or is fenced after the deadline for unresponsive members.
+    /// Returns the members that may be running resources but have not reported their history to
+    /// this DC.
+    ///
+    /// A previous DC may have started or promoted anything there. Each such member either responds
+    /// or is fenced as unresponsive.
     pub fn unknown_members(&self) -> impl Iterator<Item = NodeId> {
         let is_unknown = |(node, member): &(NodeId, &MemberState)| {
             let record = self.records.get(*node);
@@ -506,13 +522,13 @@ impl Controller {
         self.members.all().filter(is_unknown).map(|(node, _)| node)
     }
 
-    /// Returns a node's part of the status section with its resources.
+    /// Returns a node's `<lrm>` element from the status section.
     pub(super) fn history_of(&self, node: NodeId) -> Option<std::sync::Arc<Element>> {
         let state = self.section.state_of(node)?;
         state.shared_children().find(|child| child.name() == "lrm").cloned()
     }
 
-    /// Answers what the log says of the nodes.
+    /// Handles newly committed node records.
     pub(super) fn records_changed(
         &mut self,
         now: Now,
@@ -539,7 +555,7 @@ impl Controller {
                     self.left(now, &record, out);
                     let NodeRecord { node, boot, .. } = record;
                     if !self.members.is_leaving(node) && self.view.has_boot(node, boot) {
-                        // it has changed its mind since this was proposed
+                        // The node withdrew its shutdown request after this record was proposed.
                         self.propose_active(now, node, boot, false, out);
                     }
                 }
@@ -563,13 +579,15 @@ impl Controller {
         }
     }
 
-    /// Says of nodes that were added to a running cluster that they are down. For the scheduler they would be nodes
-    /// that nobody has seen, which it has fenced (startup-fencing), and a host that is just being set up would lose
-    /// its power.
+    /// Marks nodes that were added to a running cluster as down.
+    ///
+    /// Otherwise the scheduler would fence them as unseen nodes (`startup-fencing`), powering off a
+    /// host that is still being set up.
     pub(super) fn note_added(&mut self, now: Now, out: &mut Vec<Effect>) {
         let known = &self.config.options().nodes;
         if known.is_empty() || self.duty() != Duty::Dc {
-            // nobody knows what ran before there was a configuration
+            // Without a configured node list, new nodes cannot be distinguished from nodes that may
+            // run resources.
             return;
         }
         let is_new = |(node, name): &(&NodeId, &NodeName)| {
@@ -587,15 +605,17 @@ impl Controller {
         for node in added {
             self.certain_to_be_down(node, out);
             if self.records.get(node).is_none() {
-                // the next DC must know it, too
+                // Write a record, so that the next DC also knows that the node is down.
                 self.propose(now, NodeRecord::new(node, BootId(0), RecordState::Clean), out);
             }
         }
     }
 
-    /// Forgets nodes that corosync.conf names no more, that are gone, and that certainly run nothing.
-    /// One that may run something stays until its fencing is confirmed, where there is fencing. One that the
-    /// configuration still names stays, too: without a state it would be fenced as a node that nobody has seen.
+    /// Removes from the status section the absent nodes that are no longer in `corosync.conf`.
+    ///
+    /// If fencing is enabled, a node that may run resources is kept until it is fenced. A node that
+    /// is still in the CIB's configuration is kept too, because without a state it would be fenced
+    /// as unseen.
     pub(super) fn forget_removed(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.nodelist.is_empty() || self.duty() != Duty::Dc {
             return;
@@ -621,7 +641,7 @@ impl Controller {
         }
     }
 
-    /// A node that is not in the view is certain to run nothing: its history goes.
+    /// Marks an absent node as down, and clears its history and transient attributes.
     pub(super) fn certain_to_be_down(&mut self, node: NodeId, out: &mut Vec<Effect>) {
         self.emit(StatusChange::ForgetHistory { node }, out);
         let (name, presence) = (self.name(node), Presence::Down);

@@ -1,12 +1,13 @@
-//! The controller's decisions: no clock, no files, no processes. ARCHITECTURE.md has the contract.
+//! The controller's decision logic, which performs no I/O. `ARCHITECTURE.md` describes the
+//! contract.
 //!
-//! [`controller`] is the machine: members come ([`members`]), plans are asked for ([`planning`])
-//! and carried out ([`carrying`]), nodes are fenced ([`fencing`]) and readmitted ([`quarantine`]), results are recorded and failures
-//! counted ([`results`]), nodes leave ([`leaving`]).
+//! [`controller`] is the state machine. It joins nodes ([`members`]), requests plans ([`planning`])
+//! and executes them ([`carrying`]). It also fences nodes ([`fencing`]), readmits them
+//! ([`quarantine`]), records results ([`results`]) and handles shutdowns ([`leaving`]).
 //!
-//! What the controller keeps is in [`state`], and in [`in_flight`] what executors were sent; the
-//! [`runner`] goes through the [`graph`] of a plan. [`status`] and [`history`] write the status section,
-//! [`waiting`] and [`journal`] say for people how things stand. [`attributes`] is a machine of its own.
+//! [`state`] and [`in_flight`] hold its data. The [`runner`] walks a plan's [`graph`]. [`status`]
+//! and [`history`] write the status section. [`waiting`] and [`journal`] produce reports for users.
+//! [`attributes`] is a separate state machine.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 

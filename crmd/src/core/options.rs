@@ -1,59 +1,57 @@
-//! What the controller itself reads in the configuration.
+//! The cluster properties that the controller reads from the CIB.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use model::{Interval, NodeId, NodeName, WallTime};
 
-/// The cluster's options as far as the controller obeys them.
+/// The cluster options that affect the controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// `stonith-enabled`.
+    /// The `stonith-enabled` property.
     pub fencing: bool,
-    /// `stonith-max-attempts`: after so many failures a fencing is not tried again by itself.
+    /// The number of failures after which a fencing is no longer retried automatically
+    /// (`stonith-max-attempts`).
     pub fencing_attempts: u32,
-    /// Whether a lost node can be fenced: there is a fence device, or nodes have watchdogs.
+    /// `true` if a fence device or a watchdog is configured.
     pub can_fence: bool,
-    /// Whether nodes must be unfenced before resources start there.
+    /// `true` if nodes must be unfenced before resources start on them.
     pub unfencing: bool,
-    /// `no-quorum-policy`.
+    /// The `no-quorum-policy` property, in lower case.
     pub no_quorum_policy: String,
-    /// `maintenance-mode`.
+    /// The `maintenance-mode` property.
     pub maintenance: bool,
-    /// `start-failure-is-fatal`.
     pub start_failure_is_fatal: bool,
-    /// `dc-deadtime` in milliseconds.
     pub dc_deadtime_ms: u64,
-    /// `cluster-recheck-interval` in milliseconds; 0 = never.
+    /// The `cluster-recheck-interval` in milliseconds. 0 disables the recheck.
     pub recheck_ms: u64,
-    /// `shutdown-escalation` in milliseconds.
     pub shutdown_escalation_ms: u64,
-    /// `batch-limit`; none = as much as the executor takes.
+    /// The `batch-limit` property, or `None` for no cluster-wide limit.
     pub batch_limit: Option<usize>,
-    /// `migration-limit`; none = no limit.
+    /// The `migration-limit` property, or `None` for no limit.
     pub migration_limit: Option<usize>,
-    /// `node-action-limit`, which executors obey; none = by the node's cores.
+    /// The `node-action-limit` for executors, or `None` to derive it from the number of CPU cores.
     pub node_action_limit: Option<usize>,
-    /// `load-threshold` in percent, which executors obey; none = the load does not count.
+    /// The `load-threshold` for executors in percent, or `None` to ignore the load.
     pub load_threshold: Option<u32>,
-    /// `transition-delay` in milliseconds: how long further events are waited for before each plan.
+    /// The time to wait for further events before each plan (`transition-delay`), in milliseconds.
     pub transition_delay_ms: u64,
     /// The node attributes that can change a plan.
     pub attributes: pengine::AttributeNames,
-    /// All properties as written.
+    /// All cluster properties as unparsed strings.
     pub properties: BTreeMap<String, String>,
-    /// `<node id uname>` entries, without names that stand there twice.
+    /// The configured nodes, excluding those whose name is not unique.
     pub nodes: BTreeMap<NodeId, NodeName>,
 }
 
 impl Options {
-    /// Tells whether a partition without quorum is to act as if it had one (`ignore`).
+    /// Returns `true` if `no-quorum-policy` is `ignore`.
     pub fn ignores_quorum(&self) -> bool {
         self.no_quorum_policy == "ignore"
     }
 
-    /// Reads a configuration as the scheduler does at this moment; what is missing or unreadable has
-    /// its default.
+    /// Reads the options as the scheduler would at time `now`. Missing or invalid values get their
+    /// defaults.
     pub fn read(config: &Element, now: WallTime) -> Self {
         let options = pengine::cluster_options(config, now);
         let get = |name: &str| options.values.get(name);
@@ -84,7 +82,7 @@ impl Options {
             recheck_ms: span("cluster-recheck-interval", 15 * 60_000),
             shutdown_escalation_ms: span("shutdown-escalation", 20 * 60_000),
             batch_limit: positive("batch-limit"),
-            // -1, the default, is no limit; 0 forbids migrations
+            // The default of -1 means no limit, and 0 forbids migrations.
             migration_limit: limit("migration-limit"),
             node_action_limit: positive("node-action-limit"),
             load_threshold: get("load-threshold")
@@ -104,7 +102,7 @@ impl Default for Options {
     }
 }
 
-/// Returns the cluster nodes that a configuration names.
+/// Returns the cluster nodes in the CIB's `<nodes>` section.
 pub fn nodes(config: &Element) -> BTreeMap<NodeId, NodeName> {
     let nodes = config.at(&["configuration", "nodes"]).into_iter();
     let named = |node: &Element| {
@@ -127,8 +125,7 @@ fn nodes_named_once(config: &Element) -> BTreeMap<NodeId, NodeName> {
     nodes
 }
 
-/// Returns the primitives that a resource's id stands for: itself, or what is inside a group, clone
-/// or bundle.
+/// Returns the ID of a primitive, or the IDs of the primitives inside a group, clone or bundle.
 pub(super) fn primitives_of(config: &Element, id: &str) -> BTreeSet<String> {
     config
         .at(&["configuration", "resources"])

@@ -1,5 +1,4 @@
-//! When a plan is made: what makes one necessary, how long changes are gathered, which answers
-//! of the scheduler still count.
+//! Decides when to run the scheduler, batches changes, and discards stale plans.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,19 +15,19 @@ use super::runner::ABORT_ALL;
 use super::state::{Transition, Urgency};
 use super::task::Task;
 
-/// Changes are gathered this long before a plan is made for them, so that a thousand of them cost
-/// few plans; too short for anybody to notice.
+/// The time for which changes are batched before planning, so that a burst of changes causes few
+/// plans.
 const GATHER_MS: u64 = 5;
 
-/// A resource that fails as soon as it has been recovered is recovered once in this time. Without a
-/// pause an agent that takes some milliseconds would have its node do nothing else.
+/// The delay before recovering a resource that fails again immediately. Without it, a fast agent
+/// would keep its node in a busy loop.
 const PAUSE_MS: u64 = 1_000;
 
-/// Actions named in the journal; the saved input has them all.
+/// The maximum number of a plan's actions listed in the journal.
 const ACTIONS_MAX: usize = 40;
 
 impl Controller {
-    /// Notes that a plan is needed. What the current one has not begun yet is not begun.
+    /// Schedules a new plan. Unless `urgency` is `Later`, the current transition is aborted.
     pub(super) fn want_plan(&mut self, now: Now, urgency: Urgency, reason: String) {
         if !self.decides() {
             return;
@@ -44,13 +43,14 @@ impl Controller {
         self.planning.want(now, due, urgency, reason);
     }
 
-    /// Returns when a plan may be made if further events are waited for: `transition-delay` counts where it
+    /// Returns the time at which to plan, which is after `wait_ms` or `transition-delay`, whichever
     /// is longer.
     fn gathered(&self, now: Now, wait_ms: u64) -> Monotonic {
         now.monotonic + wait_ms.max(self.config.options().transition_delay_ms)
     }
 
-    /// Lets nothing more of the current plan begin but what others must hear.
+    /// Aborts the current transition. Only actions with the highest priority, such as
+    /// notifications, can still start.
     fn break_off(&mut self, reason: &str) {
         if let Some(transition) = &mut self.transition {
             transition.runner.abort(ABORT_ALL, reason);
@@ -58,7 +58,8 @@ impl Controller {
     }
 
     pub(super) fn planning_deadline(&self) -> Option<Monotonic> {
-        // before the members have answered, other deadlines say when to look again
+        // While planning is blocked, for example by a pending join, other deadlines trigger the
+        // next tick.
         let may_plan = || self.may_plan(Monotonic(u64::MAX));
         self.planning.deadline(|| may_plan().then(|| self.first_plan_at().unwrap_or_default()))
     }
@@ -70,7 +71,7 @@ impl Controller {
             && self.first_plan_at().is_none_or(|until| at >= until)
     }
 
-    /// Asks the scheduler if that is due.
+    /// Requests a plan from the scheduler if one is due.
     pub(super) fn ask_for_plan(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.planning.must_recheck(now.monotonic) {
             self.config.read_again(now.wall);
@@ -90,7 +91,8 @@ impl Controller {
         }
     }
 
-    /// Returns the configuration with the status section; both are shared, not copied.
+    /// Builds the scheduler's input from the configuration and the status section. Their subtrees
+    /// are shared, not copied.
     pub(super) fn planning_document(&self) -> Option<Arc<Element>> {
         let mut document = Element::clone(self.config.document()?);
         document.retain_children(|child| child.name() != "status");
@@ -100,15 +102,17 @@ impl Controller {
         document.set("have-quorum", if self.view.quorate { "1" } else { "0" });
         document.set("dc-uuid", self.identity.me.to_string());
         if self.had_quorum && !self.view.quorate {
-            // by this the scheduler knows that no-quorum-policy=fence concerns this side
+            // This attribute makes the scheduler apply `no-quorum-policy=fence` to this partition.
             document.set("no-quorum-panic", "1");
         }
         Some(Arc::new(document))
     }
 
-    /// Names the members that the configuration does not know, since there was no DC yet to write that down, or somebody
-    /// has just put an older one in place: the scheduler passes over the state of a node that is not named, as if nothing
-    /// ran there.
+    /// Adds `<node>` entries for members that are missing from the configuration. The scheduler
+    /// would otherwise ignore the resources on those nodes.
+    ///
+    /// Entries are missing if no DC has written them yet or a user has restored an older
+    /// configuration.
     fn name_members(&self, document: &mut Element) {
         let known = &self.config.options().nodes;
         let is_new = |member: &&Member| {
@@ -121,8 +125,8 @@ impl Controller {
         }
     }
 
-    /// Names the nodes that were removed and may still run something: the scheduler passes over the state of a node
-    /// that the configuration does not name, and would start their resources elsewhere without a fencing.
+    /// Adds `<node>` entries for removed nodes that may still run resources. The scheduler would
+    /// otherwise ignore those nodes and start their resources elsewhere without fencing.
     fn name_removed(&self, document: &mut Element) {
         let options = self.config.options();
         let may_run = |node: &NodeId| self.records.get(*node).is_some_and(NodeRecord::may_run);
@@ -140,7 +144,7 @@ impl Controller {
         }
     }
 
-    /// Takes the scheduler's answer, if it still counts, and begins to carry it out.
+    /// Starts executing the scheduler's plan, unless the plan is stale.
     pub(super) fn planned(
         &mut self,
         now: Now,
@@ -177,14 +181,15 @@ impl Controller {
         self.forget_needless_fencings(out);
         self.note_quarantine_probes();
         for reason in asked.overtaken {
-            // begin with this plan, and make another one for what it did not know
+            // Start this plan, then request another for the events that arrived while it was
+            // computed.
             self.carry_on(now, out);
             self.want_plan(now, Urgency::Soon, reason);
         }
     }
 
-    /// The scheduler failed: nothing is carried out until a change, or time, makes it worth asking
-    /// again.
+    /// Handles a scheduler failure. No plan is executed until a change or a timer triggers another
+    /// attempt.
     pub(super) fn plan_failed(
         &mut self,
         now: Now,
@@ -204,13 +209,13 @@ impl Controller {
         }
     }
 
-    /// Notes when to plan again although nothing happens: by interval, and when the scheduler says
-    /// that something expires.
+    /// Schedules the next time-based plan, from `cluster-recheck-interval` or the graph's
+    /// `recheck-by`, whichever is earlier.
     fn set_recheck(&mut self, now: Now, graph: &TransitionGraph) {
         let interval = Some(self.config.options().recheck_ms).filter(|ms| *ms > 0);
         let told = graph.head_number("recheck-by").map(|secs| {
             let until = WallTime::from_secs(secs).0.saturating_sub(now.wall.0);
-            // expiries are whole seconds, so a moment past them they are certain
+            // Expiry times are whole seconds, so add a margin to be sure that they have passed.
             u64::try_from(until).unwrap_or(0).max(500) + 500
         });
         let wait = interval.into_iter().chain(told).min();
@@ -218,7 +223,8 @@ impl Controller {
     }
 }
 
-/// Says what a plan does for people: what changes something first, what only looks last.
+/// Describes a plan's actions for the journal. Actions that change state come first, and probes and
+/// monitors last.
 fn told_actions(graph: &TransitionGraph) -> Vec<String> {
     let ids = graph.synapses.iter().flat_map(|synapse| &synapse.actions);
     let mut actions: Vec<&GraphAction> = ids.filter_map(|id| graph.actions.get(id)).collect();
@@ -227,10 +233,10 @@ fn told_actions(graph: &TransitionGraph) -> Vec<String> {
         (Task::Agent(AgentAction::Monitor) | Task::Cancel, _) => 4,
         (Task::Agent(AgentAction::Stop | AgentAction::Demote | AgentAction::MigrateTo), _) => 1,
         _ if action.kind == ActionKind::Resource => 2,
-        // a fencing, or a node that leaves
+        // Fencings and shutdowns come first.
         _ => 0,
     });
-    // a resource can have several monitors
+    // Remove duplicates, because a resource can have several monitors.
     let mut known = BTreeSet::new();
     let mut told: Vec<String> = actions
         .into_iter()
@@ -245,7 +251,7 @@ fn told_actions(graph: &TransitionGraph) -> Vec<String> {
     told
 }
 
-/// Says an action for people; points that others wait for are left out.
+/// Returns a human-readable description of an action, or `None` for a pseudo-action.
 pub(super) fn describe(action: &GraphAction) -> Option<String> {
     let node = action.node.as_deref().unwrap_or("?");
     match (action.kind, &action.resource) {

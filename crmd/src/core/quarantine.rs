@@ -1,13 +1,13 @@
 //! Readmits a node that was cut off from its storage and has returned without a reboot.
 //!
-//! Such a node may still run resources that are now active elsewhere. It must not be unfenced before all of them are
-//! known to be stopped, so its record stays `Fenced` until then:
+//! Such a node may still run resources that are now active elsewhere. It must not be unfenced until
+//! they are known to be stopped, so its record stays `Fenced` during the first two stages:
 //!
-//! 1. While its history shows anything that may be active, its executor stops everything. The scheduler sees the node
-//!    as down, and so does not restart the copies that run elsewhere.
-//! 2. The scheduler sees the node in standby, and probes the resources without history. A restarted executor may not
-//!    know them. The plan's unfencing is skipped.
-//! 3. The log records the node as active, and the next plan unfences it.
+//! 1. While its history shows anything that may be active, its executor stops everything. The
+//!    scheduler sees the node as down, so it does not restart the copies that run elsewhere.
+//! 2. The scheduler sees the node in standby and probes the resources without history, which a
+//!    restarted executor may not know. The plan's unfencing is skipped.
+//! 3. The replicated log records the node as active, and the next plan unfences it.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,8 @@ use super::sight;
 use super::state::{MemberState, QuarantineStage as Stage, Urgency};
 
 impl Controller {
-    /// Returns `true` if a member is in the boot that was fenced, and is waiting to be unfenced.
+    /// Returns `true` if a member has returned from fencing without a reboot and is waiting to be
+    /// unfenced.
     pub(super) fn is_quarantined(&self, node: NodeId) -> bool {
         let is_fenced = |record: &NodeRecord| {
             record.state == RecordState::Fenced
@@ -32,7 +33,8 @@ impl Controller {
             && self.records.get(node).into_iter().chain(self.records.proposed(node)).any(is_fenced)
     }
 
-    /// Returns `true` if unfencing a member would give storage to resources that are active elsewhere.
+    /// Returns `true` if unfencing a member could give storage access to resources that are also
+    /// active elsewhere.
     pub fn must_stay_cut_off(&self, node: NodeId) -> bool {
         let is_cut_off = self.config.options().unfencing && self.is_cut_off(node);
         self.is_quarantined(node) || (is_cut_off && self.may_run_anything(node))
@@ -82,7 +84,7 @@ impl Controller {
             }
             (None | Some(Stage::Stopping), false) => {
                 self.quarantines.set(node, Stage::Probing { unknown: None });
-                // An executor that has given way takes commands again after the next join.
+                // After `GiveWay`, an executor accepts commands only after another join.
                 self.reconnected(now, node, out);
                 self.want_plan(
                     now,
@@ -102,14 +104,15 @@ impl Controller {
         }
     }
 
-    /// Repeats the order to stop when a node has joined again: a broken connection may have lost it.
+    /// Makes the stop command be sent again after a quarantined node rejoins, because a broken
+    /// connection may have lost it.
     pub(super) fn quarantined_node_joined(&mut self, node: NodeId) {
         if self.quarantines.stage(node) == Some(&Stage::Stopping) {
             self.quarantines.remove(node);
         }
     }
 
-    /// Notes which resources the new plan probes on the nodes in quarantine.
+    /// Records which resources the new plan probes on quarantined nodes.
     pub(super) fn note_quarantine_probes(&mut self) {
         let Some(transition) = &self.transition else { return };
         for node in self.quarantines.nodes().collect::<Vec<_>>() {
@@ -122,7 +125,8 @@ impl Controller {
         }
     }
 
-    /// Takes the nodes on which a fence agent may act. They get no resources until it has ended.
+    /// Updates the set of nodes that are being fenced. No resources start on such a node until its
+    /// fencing ends.
     pub(super) fn set_being_fenced(
         &mut self,
         now: Now,
@@ -148,7 +152,7 @@ impl Controller {
         self.being_fenced.contains(&node) && Safeguard::HoldWhileFencing.is_enabled()
     }
 
-    /// Has the log record that resources may run on a member that has joined.
+    /// Proposes an `Active` record for a member that has joined.
     fn admit(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let joined = self.members.get(node).filter(|member| member.has_joined());
         if let Some(boot) = joined.map(MemberState::boot) {

@@ -1,4 +1,4 @@
-//! What the executor reports: results are recorded, matched with the plan, and failures counted.
+//! Processes executor reports: records results, matches them to the plan and counts failures.
 
 use model::{
     AgentAction, Authority, ExecStatus, ExecutorCommand, ExecutorReport, NodeId, OcfCode, OpRecord,
@@ -12,19 +12,19 @@ use super::journal::What;
 use super::state::Urgency;
 use super::status::StatusChange;
 
-/// What a result means beside what was known before.
+/// The classification of an operation result against the recorded history.
 struct Judged {
     is_failure: bool,
-    /// This very failure was counted already.
+    /// `true` if this exact failure has already been counted.
     is_counted: bool,
-    /// A repeated operation that had failed works again.
+    /// `true` if a recurring operation has succeeded after a failure.
     is_recovery: bool,
-    /// How soon a plan must follow from a failure.
+    /// The urgency of the new plan if the result is a failure.
     urgency: Urgency,
 }
 
 impl Controller {
-    /// Answers what a node's executor says.
+    /// Handles a report from a node's executor.
     pub(super) fn executor_spoke(
         &mut self,
         now: Now,
@@ -61,7 +61,7 @@ impl Controller {
         }
     }
 
-    /// Records a result and tells the actions that waited for it.
+    /// Records an operation result and completes the action that was waiting for it.
     pub(super) fn operation_ended(
         &mut self,
         now: Now,
@@ -82,7 +82,8 @@ impl Controller {
         if record.name().ends_repeated() {
             self.forget_repeated(node, &record.resource);
         }
-        // the status section still shows what was before
+        // Classify the result before recording it, while the status section still has the previous
+        // state.
         let result = self.judge(now, node, record);
         self.record(now, node, record, &result, under_way.as_ref(), out);
         let is_expected = self.tell_plan(&key, record, &result, under_way.as_ref());
@@ -95,8 +96,8 @@ impl Controller {
         self.plan_after(now, &key, record, &result, under_way.as_ref(), is_expected);
     }
 
-    /// Takes out what was under way and has this result. Of a repeated operation that was cancelled, that is its
-    /// cancellation.
+    /// Removes and returns the operation in flight that this result belongs to. For a cancelled
+    /// recurring operation, this is the cancellation.
     fn take_under_way(&mut self, mut key: OperationKey, record: &OpRecord) -> Option<InFlight> {
         let is_meant = |o: &InFlight| o.transition_key == record.transition_key;
         let own = self.in_flight.get(&key).is_some_and(is_meant);
@@ -104,14 +105,14 @@ impl Controller {
         if record.status != ExecStatus::Cancelled {
             return own;
         }
-        // its first run may still have been waited for
+        // An action may still be waiting for the first run of the cancelled operation.
         let first_run = self.in_flight.remove(&key).and_then(|o| o.action);
         self.fail_action(first_run);
         key.is_cancellation = true;
         self.in_flight.remove(&key).or(own)
     }
 
-    /// Compares a result with what the status section knows so far.
+    /// Classifies a result by comparing it with the status section.
     fn judge(&self, now: Now, node: NodeId, record: &OpRecord) -> Judged {
         let is_failure = record.is_unexpected();
         Judged {
@@ -149,7 +150,7 @@ impl Controller {
         }
     }
 
-    /// Tells the plan of a result; returns whether one waited for it.
+    /// Reports a result to the current transition. Returns `true` if an action was waiting for it.
     fn tell_plan(
         &mut self,
         key: &OperationKey,
@@ -159,7 +160,7 @@ impl Controller {
     ) -> bool {
         let Some(under_way) = under_way else { return false };
         let is_notification = record.action == AgentAction::Notify;
-        // nobody waits for what an instance makes of a notification
+        // A failed notification does not block other actions.
         let is_as_wanted = !result.is_failure || is_notification;
         let is_cancelled = record.status == ExecStatus::Cancelled;
         if record.interval_ms == 0 && !is_cancelled && !under_way.followed && !is_notification {
@@ -175,7 +176,7 @@ impl Controller {
         }
     }
 
-    /// Asks for a new plan where a result makes one necessary.
+    /// Requests a new plan if the result requires one.
     fn plan_after(
         &mut self,
         now: Now,
@@ -187,7 +188,7 @@ impl Controller {
     ) {
         let what = format!("{} of {} on {}", record.action, record.resource, self.name(key.node));
         if result.is_failure {
-            // a repeated failure that was counted already is known to the scheduler
+            // The scheduler already knows about a failure that was counted before.
             if !result.is_counted || is_expected {
                 let reason = if history::is_probe(record) {
                     let (found, node) = (OcfCode::from_code(record.rc), self.name(key.node));
@@ -205,7 +206,8 @@ impl Controller {
         }
         let Some(under_way) = under_way else {
             if record.action == AgentAction::Stop {
-                // The executor has stopped the resource by itself, for example because its log was void.
+                // The executor stopped the resource on its own, for example because its operation
+                // log was invalid.
                 self.want_plan(now, Urgency::Soon, format!("{what} was not planned"));
             }
             return;
@@ -216,7 +218,7 @@ impl Controller {
         }
         let is_cancelled = record.status == ExecStatus::Cancelled;
         if is_cancelled && !is_expected {
-            // a later plan may count on this monitor, which the status section still showed
+            // A later plan may rely on this monitor, because the status section still listed it.
             return self.want_plan(
                 now,
                 Urgency::Soon,
@@ -237,7 +239,7 @@ impl Controller {
         self.want_plan(now, Urgency::Soon, format!("{what} ended after its plan"));
     }
 
-    /// An operation was taken out of its node's queue before it began.
+    /// Handles an operation that was cancelled before it started.
     fn did_not_begin(
         &mut self,
         now: Now,
@@ -275,7 +277,7 @@ impl Controller {
         Self::journal(now, what, out);
     }
 
-    /// Tells whether this very result is in the status section.
+    /// Returns `true` if this exact result is already in the status section.
     fn is_recorded(&self, node: NodeId, record: &OpRecord) -> bool {
         let ids = history::entry_ids(record);
         let Some(history) = self.resource_history(node, &record.resource) else { return false };
@@ -298,21 +300,23 @@ impl Controller {
     ) {
         let ours = self.mandate.term();
         if (highest.generation, highest.term) > ours && self.duty() == Duty::Coordinator {
-            // The log of this side has missed whom this executor obeyed last. It takes nothing of a
-            // side without quorum but what ends something, so that may be said in any name.
+            // The executor has seen a higher term than this partition's log. Adopting that term is
+            // safe, because without quorum the executor accepts only commands that deactivate
+            // resources.
             self.take_over(now, Duty::Coordinator, highest.generation, highest.term, out);
             return;
         }
         if (highest.generation, highest.term) > ours {
-            // somebody else decides by now, and this node will hear of it from the log; or these
-            // executor are wrong, and the others must not suffer for it
+            // Either a newer DC exists and the replicated log will report it, or this executor is
+            // wrong. In both cases, only this node is shut out.
             self.shut_out(now, node, out);
             return;
         }
         if (authority.generation, authority.term) != ours {
             return; // an older command of this node's, from before
         }
-        // else the executor's side has no quorum, as far as they know
+        // If the sequence number was not too low, the executor rejected the command because it
+        // believes that there is no quorum.
         let used_up = (highest.generation, highest.term) == ours && highest > authority;
         self.mandate.pass_over(highest.sequence);
         let key = self

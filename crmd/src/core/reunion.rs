@@ -1,7 +1,8 @@
-//! Resolves double activity when the nodes of an unfenced pair meet again.
+//! Resolves resources that are active twice when the nodes of a two-node cluster without fencing
+//! reconnect. This process is called a reunion.
 //!
-//! The scheduler would stop both copies of a resource and start one again. So before the next plan, the
-//! DC has the executor of one node stop its copy. The other copy and all other resources keep running.
+//! The scheduler would stop both copies of a resource and then start one. To avoid that, the DC
+//! stops one copy before the next plan. The other copy and all other resources keep running.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,10 +15,10 @@ use super::controller::Controller;
 use super::interface::{Duty, Effect, Now};
 use super::state::Reunion;
 
-/// A resource's activity on one node, as its history shows it.
+/// The state of an active resource on one node, derived from its history.
 #[derive(Clone, Copy, Debug)]
 struct Activity {
-    /// When the resource got its role, in seconds since 1970.
+    /// The Unix time at which the resource entered its role.
     since: i64,
     is_promoted: bool,
 }
@@ -26,7 +27,8 @@ struct Activity {
 type Copies = BTreeMap<String, [Option<Activity>; 2]>;
 
 impl Controller {
-    /// Begins a reunion if `node` is the other node of an unfenced pair and was not a member before.
+    /// Prepares to resolve duplicate resources if `node` is a returning peer in a two-node cluster
+    /// without fencing.
     pub(super) fn expect_reunion(&mut self, node: NodeId) {
         let is_unfenced_pair = self.nodelist.len() == 2 && !self.config.options().fencing;
         if is_unfenced_pair && self.duty() == Duty::Dc && self.members.get(node).is_none() {
@@ -34,20 +36,21 @@ impl Controller {
         }
     }
 
-    /// Records that the node that comes back has served while it was away.
+    /// Records that the returning node ran resources on its own while it was away.
     pub(super) fn served_alone(&mut self, from: NodeId) {
         if let Reunion::Joining { node, served } = &mut self.reunion {
             *served |= *node == from;
         }
     }
 
-    /// Returns `true` for a history that was read before the node stopped its second copies.
+    /// Returns `true` if a history report was requested before the node stopped its duplicate
+    /// resources.
     pub(super) fn predates_reunion(&self, node: NodeId, asked_at: u64) -> bool {
         let Reunion::Stopping { joins, .. } = &self.reunion else { return false };
         joins.get(&node).is_some_and(|join| asked_at < *join)
     }
 
-    /// Advances the reunion after a member has told its history.
+    /// Continues the resolution of duplicate resources after a member has reported its history.
     pub(super) fn continue_reunion(&mut self, now: Now, from: NodeId, out: &mut Vec<Effect>) {
         match &mut self.reunion {
             Reunion::Joining { node, served } if *node == from => {
@@ -80,7 +83,7 @@ impl Controller {
         for (side, resource) in copies_to_stop(&copies, &ties, served) {
             stops.entry([me, other][side]).or_default().push(resource.into());
         }
-        // A node that has served alone may have used any address, even one that it has stopped since.
+        // A node that ran on its own may have used any address, even one that it has since stopped.
         let shared: BTreeSet<&str> = match served {
             true => copies.keys().map(String::as_str).collect(),
             false => stops.values().flatten().map(ResourceId::as_str).collect(),
@@ -91,7 +94,8 @@ impl Controller {
             let Some(member) = self.view.members.get(&node).cloned() else { continue };
             let command = ExecutorCommand::GiveWay { keeps_authority: true, only: Some(resources) };
             out.push(Effect::Executor { node, command });
-            // The executor answers after the last stop, and the next plan waits for that answer.
+            // The executor responds to this join after its last stop, and the next plan waits for
+            // that response.
             self.members.invite(now, &member);
             self.command(node, out, |authority| {
                 joins.insert(node, authority.sequence);
@@ -102,7 +106,8 @@ impl Controller {
         self.end_reunion(out);
     }
 
-    /// Ends the reunion if no node stops anything any more.
+    /// Finishes the reunion once all duplicate resources are stopped, and announces the affected IP
+    /// addresses.
     fn end_reunion(&mut self, out: &mut Vec<Effect>) {
         let Reunion::Stopping { joins, addresses, .. } = &mut self.reunion else { return };
         if joins.is_empty() {
@@ -113,14 +118,15 @@ impl Controller {
         }
     }
 
-    /// Returns the copies that executors are still stopping, with their nodes.
+    /// Returns the duplicate resources that are still being stopped, with their nodes.
     pub(super) fn second_copies(&self) -> Vec<(NodeId, &str)> {
         let Reunion::Stopping { joins, stops, .. } = &self.reunion else { return Vec::new() };
         let stopping = stops.iter().filter(|(node, _)| joins.contains_key(node));
         stopping.flat_map(|(node, ids)| ids.iter().map(|id| (*node, id.as_str()))).collect()
     }
 
-    /// Returns `true` for an instance of a clone, unless both are promoted and only one may be.
+    /// Returns `true` if a resource may be active on both nodes. That holds for a clone, unless
+    /// both instances are promoted and only one may be.
     fn may_run_twice(&self, resource: &str, are_promoted: bool) -> bool {
         let allows_two = |pair: &Element| {
             matches!(pair.get("name"), Some("promoted-max" | "master-max"))
@@ -130,7 +136,7 @@ impl Controller {
             .is_some_and(|clone| !are_promoted || clone.descendants().any(allows_two))
     }
 
-    /// Returns the values of the parameter `ip` of these resources.
+    /// Returns the `ip` parameters of these resources.
     fn addresses_of(&self, resources: &BTreeSet<&str>) -> Vec<String> {
         let primitives =
             self.config.document().into_iter().flat_map(|c| cib::resources::primitives(c));
@@ -172,10 +178,11 @@ fn ties(config: &Element) -> Vec<BTreeSet<&str>> {
     groups.chain(colocations).map(primitives).collect()
 }
 
-/// Returns the copies to stop, with their sides.
+/// Returns the resource copies to stop, each with its side (0 for the DC, 1 for its peer).
 ///
-/// Resources that are tied together stay on the side that runs more of them, and then on the side that started first.
-/// A node that has not served while it was away, for example because it was paused, never keeps a second copy.
+/// Resources that must run together stay on the side that runs more of them. On a tie, the side
+/// that started first wins. A peer that did not run on its own, for example because it was paused,
+/// always loses.
 fn copies_to_stop<'a>(
     copies: &'a Copies,
     ties: &[BTreeSet<&str>],
@@ -201,7 +208,7 @@ fn copies_to_stop<'a>(
     stops
 }
 
-/// Returns the resources that are active or being started, from a node's part of the status section.
+/// Returns the resources that are active or starting according to a node's `<lrm>` element.
 fn activities(lrm: Option<&Element>) -> BTreeMap<String, Activity> {
     let resources = lrm.and_then(|lrm| lrm.at(&["lrm_resources"]));
     let histories = resources.into_iter().flat_map(Element::children);
@@ -221,7 +228,7 @@ fn activity(history: &Element) -> Option<Activity> {
         ("monitor", code) if code != "0" => return None,
         _ => false,
     };
-    // A copy that has failed since, or is not up yet, counts as the younger one.
+    // A copy that has failed or is still starting counts as the more recently started one.
     let has_failed = entry("_last_failure_0").is_some_and(|failure| {
         let is_probe = failure.get("operation_key").is_some_and(|key| key.ends_with("_monitor_0"));
         !is_probe && number(failure, "call-id") >= number(last, "call-id")

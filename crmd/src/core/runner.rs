@@ -1,7 +1,8 @@
-//! The one graph runner: decides which actions may begin, and when a transition is over.
+//! Executes a transition graph by deciding which actions may start and when the transition is
+//! finished.
 //!
-//! The live controller and the simulator share it; only the acting side differs. Sans-io: the
-//! caller tells what became of an action and carries out what may begin.
+//! The controller and the simulator share this code. It performs no I/O: the caller executes the
+//! actions and reports their results.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,65 +11,69 @@ use model::AgentAction;
 use super::graph::{ActionId, ActionKind, GraphAction, Synapse, TransitionGraph};
 use super::task::Task;
 
-/// A priority that no action of a graph reaches but those marked infinite.
+/// The abort priority that blocks all actions except those with infinite priority.
 pub const ABORT_ALL: i64 = 1_000_000;
 
-/// How much may be in flight at once.
+/// The limits on concurrent actions.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Limits {
-    /// Actions in the whole cluster (`batch-limit`); none = no limit.
+    /// The cluster-wide limit (`batch-limit`), or `None` for no limit.
     pub batch: Option<usize>,
-    /// Migrations to or from one node (`migration-limit`); none = no limit.
+    /// The limit on live migrations to or from one node (`migration-limit`), or `None` for no
+    /// limit.
     pub migration: Option<usize>,
-    /// Actions on one node, by node name ; absent = as many as its executor takes.
+    /// The per-node limits, by node name. Nodes without an entry are limited only by their
+    /// executor.
     pub node: BTreeMap<String, usize>,
 }
 
-/// What the acting side did with an action it was handed.
+/// The outcome of an attempt to start an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Began {
-    /// It runs; `confirm` or `fail` will tell.
+    /// The action is running. The caller will report its result with `confirm` or `fail`.
     InFlight,
-    /// Nothing was done yet: something else must end first. It is handed over again in a later pass.
+    /// The action cannot start yet. It is offered again in a later pass.
     NotYet,
-    /// It is done already (pseudo-actions, simulated ones).
+    /// The action completed immediately, as pseudo-actions and simulated actions do.
     Done,
-    /// It failed at once.
+    /// The action failed immediately.
     Failed,
-    /// It failed at once, and nothing more begins but pseudo-actions and what has the highest priority.
+    /// The action failed immediately. From now on, only pseudo-actions and actions with the highest
+    /// priority may start.
     FailedLast,
 }
 
-/// Where an action stands.
+/// The execution state of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ActionState {
-    /// Not begun.
+    /// The action has not started.
     Waiting,
-    /// Begun, no result yet.
+    /// The action has started and has no result yet.
     InFlight,
-    /// Done as planned.
+    /// The action finished with the expected result.
     Done,
-    /// Done, otherwise than planned.
+    /// The action finished with an unexpected result.
     Failed,
 }
 
-/// Where a transition stands.
+/// The execution state of a transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
-    /// Something is in flight, or may begin.
+    /// At least one action is in flight or may start.
     Running,
-    /// Every action is done.
+    /// All actions have succeeded.
     Complete,
-    /// Nothing is in flight and nothing more will begin: aborted, failed, or inputs missing.
+    /// No action is in flight and none can start, because of an abort, a failure or unsatisfied
+    /// inputs.
     Stopped,
 }
 
-/// Why a transition was cut short.
+/// The priority and reason of a transition abort.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Abort {
-    /// Actions of lower priority no longer begin.
+    /// The minimum priority that an action needs in order to start.
     pub priority: i64,
-    /// For logs and status.
+    /// The reason shown in logs and status output.
     pub reason: String,
 }
 
@@ -77,24 +82,24 @@ pub struct Abort {
 pub struct Runner {
     graph: TransitionGraph,
     states: BTreeMap<ActionId, ActionState>,
-    /// Per synapse: how many inputs are not satisfied yet.
+    /// The number of unsatisfied inputs of each synapse.
     missing: Vec<usize>,
-    /// Which synapses wait for an action.
+    /// The indices of the synapses that have each action as an input.
     waiters: BTreeMap<ActionId, Vec<usize>>,
-    /// Synapses not begun yet all of whose inputs are satisfied, in order: a result must not cost a look at every
-    /// other one.
+    /// The synapses that have not started and whose inputs are all satisfied. This set avoids a
+    /// scan of the graph after each result.
     ready: BTreeSet<usize>,
     in_flight: usize,
     in_flight_by_node: BTreeMap<String, usize>,
     migrations_by_node: BTreeMap<String, usize>,
     abort: Option<Abort>,
-    /// A simulated failure ended the transition: only pseudo-actions begin, and what has the highest
-    /// priority (such as what instances are told of each other's stop).
+    /// `true` after a simulated failure. Only pseudo-actions and actions with the highest priority,
+    /// such as stop notifications, may then start.
     acts_no_more: bool,
 }
 
 impl Runner {
-    /// Begins the execution of a graph.
+    /// Creates a runner in which no action has started.
     pub fn new(graph: TransitionGraph) -> Self {
         let mut waiters: BTreeMap<ActionId, Vec<usize>> = BTreeMap::new();
         let mut missing = Vec::with_capacity(graph.synapses.len());
@@ -118,22 +123,19 @@ impl Runner {
         }
     }
 
-    /// Returns the graph.
     pub fn graph(&self) -> &TransitionGraph {
         &self.graph
     }
 
-    /// Returns one action.
     pub fn action(&self, id: ActionId) -> Option<&GraphAction> {
         self.graph.actions.get(&id)
     }
 
-    /// Returns where an action stands.
     pub fn state(&self, id: ActionId) -> Option<ActionState> {
         self.states.get(&id).copied()
     }
 
-    /// Returns what is in flight.
+    /// Returns the actions in flight.
     pub fn in_flight(&self) -> impl Iterator<Item = &GraphAction> {
         self.states
             .iter()
@@ -141,7 +143,7 @@ impl Runner {
             .filter_map(|(id, _)| self.graph.actions.get(id))
     }
 
-    /// Returns how many actions are (done, in flight, waiting, failed).
+    /// Returns the numbers of actions that are done, in flight, waiting and failed, in that order.
     pub fn counts(&self) -> (usize, usize, usize, usize) {
         self.states.values().fold((0, 0, 0, 0), |(d, i, w, f), state| match state {
             ActionState::Done => (d + 1, i, w, f),
@@ -151,9 +153,10 @@ impl Runner {
         })
     }
 
-    /// Makes one pass over the graph in its order and begins what may begin; `act` is told each
-    /// action and says what became of it. An action done at once lets later ones begin in the
-    /// same pass. Returns how many began.
+    /// Makes one pass over the graph and calls `act` for each action that may start. Returns the
+    /// number of actions started.
+    ///
+    /// An action that completes immediately can unblock later actions in the same pass.
     pub fn fire(&mut self, limits: &Limits, mut act: impl FnMut(&GraphAction) -> Began) -> usize {
         let mut fired = 0;
         let mut from = 0;
@@ -186,7 +189,7 @@ impl Runner {
         fired
     }
 
-    /// Makes passes until nothing more can begin at once; returns how many began.
+    /// Repeats `fire` until no more actions can start. Returns the number of actions started.
     pub fn fire_all(
         &mut self,
         limits: &Limits,
@@ -202,19 +205,21 @@ impl Runner {
         }
     }
 
-    /// Notes that an action went as planned; false when it is unknown or has ended before.
+    /// Marks an action as successful. Returns `false` if the action is not in flight.
     pub fn confirm(&mut self, id: ActionId) -> bool {
         self.finish(id, ActionState::Done)
     }
 
-    /// Notes that an action failed; what waits for it does not begin, unless its priority is
-    /// infinite. The caller decides whether to abort.
+    /// Marks an action as failed, which blocks its dependents unless they have infinite priority.
+    /// Returns `false` if the action is not in flight.
+    ///
+    /// This does not abort the transition.
     pub fn fail(&mut self, id: ActionId) -> bool {
         self.finish(id, ActionState::Failed)
     }
 
-    /// Cuts the transition short: what has a lower priority no longer begins. The highest
-    /// priority of several wins. Returns whether this changed anything.
+    /// Aborts the transition, so that actions below `priority` no longer start. Returns `false` if
+    /// it was already aborted with at least that priority.
     pub fn abort(&mut self, priority: i64, reason: impl Into<String>) -> bool {
         if self.abort.as_ref().is_some_and(|abort| abort.priority >= priority) {
             return false;
@@ -223,13 +228,13 @@ impl Runner {
         true
     }
 
-    /// Returns why the transition was cut short, if it was.
+    /// Returns the priority and reason of the abort, if the transition was aborted.
     pub fn aborted(&self) -> Option<&Abort> {
         self.abort.as_ref()
     }
 
-    /// Returns the actions that wait for each other, and so are never done; what only comes after them is not
-    /// among them.
+    /// Returns the actions in dependency cycles, which can never start. Actions that merely depend
+    /// on a cycle are excluded.
     pub fn circle(&self) -> Vec<&GraphAction> {
         let waiting = self.states.iter().filter(|(_, state)| **state == ActionState::Waiting);
         let mut left: BTreeSet<ActionId> = waiting.map(|(id, _)| *id).collect();
@@ -246,13 +251,13 @@ impl Runner {
         }
     }
 
-    /// Lets an action begin without waiting for its inputs.
+    /// Allows an action to start without waiting for its inputs.
     pub fn release(&mut self, id: ActionId) {
         self.ready
             .extend(self.graph.synapses.iter().position(|synapse| synapse.actions.contains(&id)));
     }
 
-    /// Tells where the transition stands, given that `fire_all` was called since the last change.
+    /// Returns the state of the transition. `fire_all` must have been called since the last change.
     pub fn progress(&self) -> Progress {
         if self.in_flight > 0 {
             return Progress::Running;
@@ -267,9 +272,10 @@ impl Runner {
         }
     }
 
-    /// Tells whether a transition that was cut short still has something to do on resources that no
-    /// later one will: the highest priority has what the instances of a clone must hear after an
-    /// operation, also of one that is under way. `will_end` says whose result can be expected.
+    /// Returns `true` if an aborted transition still has resource actions with the highest priority
+    /// to run. These are clone notifications, which no later plan would send.
+    ///
+    /// `will_end` returns `true` for the actions in flight whose result can be expected.
     pub fn owes(&self, will_end: impl Fn(&GraphAction) -> bool) -> bool {
         let is_on_resource = |id: &ActionId| {
             self.graph.actions.get(id).is_some_and(|action| action.kind == ActionKind::Resource)
@@ -305,7 +311,7 @@ impl Runner {
         }
     }
 
-    /// Tells whether a transition that was cut short still lets a synapse begin.
+    /// Returns `true` unless an abort blocks this synapse.
     fn is_allowed(&self, index: usize) -> bool {
         let priority = self.graph.synapses[index].priority;
         self.abort.as_ref().is_none_or(|abort| priority >= abort.priority)
@@ -399,7 +405,8 @@ mod tests {
     use super::{Began, Limits, Progress, Runner};
     use crate::core::graph::{ActionId, TransitionGraph};
 
-    /// Three actions: 1 -> 2, and 3 by itself.
+    /// Returns a runner with three actions. Action 2 depends on action 1, and action 3 is
+    /// independent.
     fn runner() -> Runner {
         let text = r#"<transition_graph transition_id="1">
             <synapse id="0"><action_set>
@@ -474,7 +481,8 @@ mod tests {
         assert_eq!(runner.progress(), Progress::Stopped);
     }
 
-    /// 1 (start) -> 2 (a point) -> 3 (notify), the last two of the highest priority, and 4 -> 5 alike.
+    /// Returns a runner with the chain 1 (start) -> 2 (pseudo-action) -> 3 (notify) -> 4 (promote)
+    /// -> 5 (notify). Actions 2, 3 and 5 have the highest priority.
     fn notifying() -> Runner {
         let action = |id: u32, task: &str, priority: &str, after: &str| {
             let tag = if task == "running" { "pseudo_event" } else { "rsc_op" };

@@ -1,4 +1,5 @@
-//! The status section as the scheduler is to see it, where the plain truth would mislead it.
+//! Adjusts the status section for the scheduler in cases where the real state would lead to a wrong
+//! plan.
 
 use std::sync::Arc;
 
@@ -14,24 +15,25 @@ use super::status::{self, Presence, StatusChange, is_last_failure};
 use super::unresponsive::Treatment;
 
 impl Controller {
-    /// Returns the status section for the scheduler.
+    /// Returns the status section to use as the scheduler's input.
     ///
-    /// The scheduler takes a member that does not answer for one that has just come up and runs
-    /// nothing, and would start its resources elsewhere. In maintenance that member's resources are
-    /// left where they may be, nothing new goes there, and what nobody knows of is started only when
-    /// that member, too, was asked for it. A node in maintenance may leave with
-    /// all that it runs, so the scheduler hears of a wish to leave only when the member answers.
-    /// After a deadline the member gets another [`Treatment`].
+    /// The scheduler assumes that an unresponsive member has just started and runs nothing, and
+    /// would start its resources elsewhere. Such a member is therefore shown in maintenance: its
+    /// resources are left alone, nothing new is placed on it, and a resource in an unknown state
+    /// starts only after it has been probed there too. A node in maintenance may leave with its
+    /// resources running, so its shutdown request is hidden until it responds. After a deadline,
+    /// the member gets another [`Treatment`].
     ///
-    /// A node that was away (cut off, or a virtual machine that stood still) stops what it ran, and
-    /// may be back before that is done. What is served elsewhere by then must not be stopped there as
-    /// well because it is active twice: the copy that is on its way out is shown as gone. Its executor
-    /// do one thing at a time for a resource, so that whatever is planned there comes after the stop;
-    /// and a stop that fails makes another plan.
+    /// A node that was partitioned or paused stops its resources, and may rejoin before it has
+    /// finished. If such a resource runs elsewhere by then, the scheduler would stop both copies as
+    /// multiply active. The stopping copy is therefore shown as stopped. This is safe because the
+    /// executor runs one operation at a time per resource, so any planned action follows the stop,
+    /// and a failed stop triggers a new plan.
     ///
-    /// A fence device that cuts off storage leaves its target here. What that ran is served elsewhere, and
-    /// would be restarted there with each plan because it is active twice. So the target is shown as gone.
-    /// [`super::quarantine`] describes a target that was lost and has returned.
+    /// A fence device that cuts off storage leaves its target in the membership. The target's
+    /// resources run elsewhere, and each plan would restart them as multiply active. The target is
+    /// therefore shown as down. [`super::quarantine`] describes a target that was lost and has
+    /// returned.
     pub(super) fn status_for_planning(&self) -> Arc<Element> {
         let mut section = Arc::clone(self.status());
         for (node, member) in self.members.all().filter(|(_, member)| member.is_silent()) {
@@ -48,7 +50,8 @@ impl Controller {
                 status::apply(section, &StatusChange::Attribute { node, set, name, value });
             }
         }
-        // The wish of a lost node can arrive before the node is a member again. It would pass for safely stopped.
+        // A lost node's shutdown request can arrive before the node rejoins. The scheduler would
+        // then consider the node cleanly stopped.
         let absent = self.attributes.nodes().filter(|node| !self.view.members.contains_key(node));
         for node in absent.filter(|node| self.attributes.get(*node, SHUTDOWN).is_some()) {
             let (set, name, value) = (None, SHUTDOWN.to_owned(), None);
@@ -77,7 +80,8 @@ impl Controller {
             _ => true,
         };
         if self.duty() == Duty::Coordinator && !self.view.quorate && stops_resources {
-            // a stop here must not wait for a stop on a node that this side can neither reach nor fence
+            // A stop in this partition must not wait for a stop on a node that can be neither
+            // reached nor fenced.
             let absent = self.nodelist.keys().filter(|node| !self.view.members.contains_key(*node));
             for node in absent.copied().filter(|node| self.history_of(*node).is_some()) {
                 status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
@@ -106,7 +110,8 @@ impl Controller {
         section
     }
 
-    /// Tells whether a member was confirmed off by a device that has left it running.
+    /// Returns `true` if a member was fenced by a device that leaves it running, such as a storage
+    /// fence.
     pub(super) fn is_cut_off(&self, node: NodeId) -> bool {
         self.records.get(node).is_some_and(|record| {
             record.state == RecordState::Fenced
@@ -115,7 +120,8 @@ impl Controller {
         })
     }
 
-    /// Returns the nodes and resources of stops that were found under way.
+    /// Returns the node and resource of each stop that was already in progress when its node
+    /// joined.
     fn found_stopping(&self) -> impl Iterator<Item = (NodeId, &str)> {
         self.in_flight
             .iter()
@@ -137,7 +143,7 @@ impl Controller {
     }
 }
 
-/// Tells whether a resource is active on a node as far as the last operation there tells.
+/// Returns `true` if the last operation of a resource on a node shows that it is active.
 pub fn is_active(section: &Element, node: NodeId, resource: &str) -> bool {
     let last = history(section, node, resource).and_then(|history| newest(history, tells_role));
     last.is_some_and(|last| {
@@ -167,7 +173,7 @@ pub(super) fn has_history(section: &Element, node: NodeId, resource: &str) -> bo
     history(section, node, resource).is_some_and(|history| newest(history, tells_role).is_some())
 }
 
-/// Returns what is known of a resource on a node.
+/// Returns the operation history of a resource on a node.
 fn history<'a>(section: &'a Element, node: NodeId, resource: &str) -> Option<&'a Element> {
     let id = node.to_string();
     let state = section.children().find(|state| state.id() == Some(&id))?;
@@ -189,18 +195,19 @@ fn call_id(entry: &Element) -> i64 {
     entry.get("call-id").and_then(|number| number.parse().ok()).unwrap_or(-1)
 }
 
-/// Returns the operation that ended last of those that count.
+/// Returns the most recently completed operation for which `counts` returns `true`.
 fn newest(history: &Element, counts: impl Fn(&Element) -> bool) -> Option<&Element> {
     let entries = history.children_named("lrm_rsc_op").filter(|entry| counts(entry));
     entries.max_by_key(|entry| call_id(entry))
 }
 
-/// Tells whether an operation shows if its resource is active. What only its agent knows, such as a backup, does not.
+/// Returns `true` if the operation's result shows whether the resource is active. Agent-specific
+/// actions, such as a backup, do not.
 fn tells_role(entry: &Element) -> bool {
     !matches!(AgentAction::from(entry.get("operation").unwrap_or_default()), AgentAction::Other(_))
 }
 
-/// Puts a stop that went well behind what is known of a resource on a node.
+/// Replaces the history of a resource on a node with a successful stop.
 fn show_stopped(section: &mut Element, node: NodeId, resource: &str, uuid: &str) {
     let last = history(section, node, resource).and_then(|history| newest(history, |_| true));
     let Some(mut stop) = last.cloned() else { return };

@@ -1,7 +1,8 @@
-//! The status section: what the DC tells the members of it, and what each of them does with that.
+//! The changes to the status section that the DC sends to the members, and the code that applies
+//! them.
 //!
-//! The DC owns the section while it leads. Every member applies the same [`StatusChange`] values
-//! with [`apply`], so that any of them can answer `cibadmin -Q` by itself.
+//! The DC owns the section. Every member applies the same [`StatusChange`] values with [`apply`],
+//! so that any member can serve `cibadmin -Q` locally.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,25 +14,25 @@ use model::{BootId, ExecutorId, NodeId, NodeName, OpRecord, OperationName, Resou
 
 use super::history;
 
-/// One change, with its place in the DC's sequence.
+/// A change to the status section, with its sequence number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StatusUpdate {
-    /// Grows by one with each change of this DC; a whole section is taken at any number.
+    /// The sequence number, which the DC increments with each change. A full snapshot is accepted
+    /// with any number.
     pub sequence: u64,
-    /// The change.
     pub change: StatusChange,
 }
 
-/// How far a node is in, as the scheduler sees it.
+/// The membership state of a node, as presented to the scheduler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Presence {
-    /// In the view since then, and its history is known.
+    /// The node has been a member since the given time, and its history is known.
     Member(WallTime),
-    /// In the view since then; its history is not known (yet).
+    /// The node has been a member since the given time, but its history is not known yet.
     Pending(WallTime),
-    /// Not in the view; what it may run is unknown.
+    /// The node is not a member and may still run resources.
     Lost,
-    /// Not in the view and certain to run nothing.
+    /// The node is not a member and is known to run no resources.
     Down,
 }
 
@@ -39,83 +40,54 @@ pub enum Presence {
 #[allow(clippy::large_enum_variant, reason = "results, the large ones, are most of them")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StatusChange {
-    /// The whole section, as XML text.
+    /// Replaces the whole section.
     Replace {
         /// The `<status>` element.
         xml: String,
     },
-    /// A node came, went, or got further with its join.
-    Node {
-        /// Who.
-        node: NodeId,
-        /// By name.
-        name: NodeName,
-        /// How far it is in.
-        presence: Presence,
-    },
-    /// All that a node's executor knows, in place of what was there.
+    /// A node has joined, left, or made progress in joining.
+    Node { node: NodeId, name: NodeName, presence: Presence },
+    /// Replaces a node's operation history with the one that its executor reported.
     History {
-        /// Who.
         node: NodeId,
-        /// In which boot.
         boot: BootId,
-        /// In which incarnation of the executor. The first version calls it so.
+        /// The incarnation of the executor. It is serialized as `hands` for compatibility with the
+        /// first version.
         #[serde(rename = "hands")]
         executor: ExecutorId,
-        /// What they know; operations under way have the status `Pending`.
+        /// The executor's operation records. Running operations have the status `Pending`.
         records: Vec<OpRecord>,
     },
-    /// An operation was sent out or came to its end.
+    /// An operation was sent or has completed.
     Operation {
-        /// Where.
         node: NodeId,
-        /// What came of it.
         record: OpRecord,
-        /// For migrations: from where and to where.
+        /// The source and target node, if the operation is a migration.
         migration: Option<(String, String)>,
     },
-    /// The last failure of a resource is forgotten; only that of one operation, if one is named.
-    ForgetFailure {
-        /// Where.
-        node: NodeId,
-        /// The resource.
-        resource: ResourceId,
-        /// The operation.
-        operation: Option<OperationName>,
-    },
-    /// All history of a resource is forgotten: it will be probed.
-    ForgetResource {
-        /// Where.
-        node: NodeId,
-        /// The resource.
-        resource: ResourceId,
-    },
-    /// All history of a node is forgotten: it is certain to run nothing.
-    ForgetHistory {
-        /// Where.
-        node: NodeId,
-    },
-    /// A node is no part of the cluster any more.
-    ForgetNode {
-        /// Who.
-        node: NodeId,
-    },
-    /// A transient attribute was set, or taken away if there is no value.
+    /// Clears the last failure of a resource. If `operation` is set, clears only a failure of that
+    /// operation.
+    ForgetFailure { node: NodeId, resource: ResourceId, operation: Option<OperationName> },
+    /// Clears the history of a resource on a node, so that the resource is probed again.
+    ForgetResource { node: NodeId, resource: ResourceId },
+    /// Clears the history of a node that is known to run no resources.
+    ForgetHistory { node: NodeId },
+    /// Removes a node that is no longer part of the cluster.
+    ForgetNode { node: NodeId },
+    /// Sets a transient attribute, or removes it if `value` is `None`.
     Attribute {
-        /// Whose.
         node: NodeId,
-        /// The id of the set it stands in, if not the usual one.
+        /// The id of the attribute set, or `None` for the default set.
         set: Option<String>,
-        /// Its name.
         name: String,
-        /// Its value.
         value: Option<String>,
     },
 }
 
 /// Applies a change to the `<status>` element.
 ///
-/// A whole section that is no XML leaves an empty one: the sender's next snapshot heals it.
+/// A snapshot that is not valid XML results in an empty section. The sender's next snapshot repairs
+/// it.
 pub fn apply(status: &mut Element, change: &StatusChange) {
     match change {
         StatusChange::Replace { xml } => {
@@ -170,19 +142,19 @@ pub fn apply(status: &mut Element, change: &StatusChange) {
     }
 }
 
-/// Returns a node's part of the section.
+/// Returns the `<node_state>` element of a node.
 pub(super) fn state_of(status: &Element, node: NodeId) -> Option<&Element> {
     let id = node.to_string();
     status.children().find(|state| state.id() == Some(&id))
 }
 
-/// Returns a node's element for changing, if there is one.
+/// Returns a mutable reference to a node's `<node_state>` element, if it exists.
 fn find_node(status: &mut Element, node: NodeId) -> Option<&mut Element> {
     let id = node.to_string();
     history::find_mut(status, |child| child.id() == Some(&id))
 }
 
-/// Returns a node's element for changing, made if it is not there.
+/// Returns a mutable reference to a node's `<node_state>` element, creating it if necessary.
 fn node_state(status: &mut Element, node: NodeId) -> &mut Element {
     let id = node.to_string();
     if status.children().all(|child| child.id() != Some(&id)) {
@@ -220,7 +192,7 @@ fn set_history(state: &mut Element, boot: BootId, executor: ExecutorId, records:
     state.set("hands-id", executor);
     let name = state.get("uname").unwrap_or_default().to_owned();
     let mut oldest_first: Vec<&OpRecord> = records.iter().collect();
-    // what is under way has no place among the calls yet: it comes last
+    // Pending operations have no call id yet, so they sort last.
     oldest_first.sort_by_key(|r| {
         (if r.status == model::ExecStatus::Pending { i64::MAX } else { r.call_id }, r.interval_ms)
     });
@@ -248,8 +220,10 @@ fn set_history(state: &mut Element, boot: BootId, executor: ExecutorId, records:
         .insert(0, cib::Content::from(Element::new("lrm").with("id", id).with_child(resources)));
 }
 
-/// The executor keeps the last result of each operation. What failed before that, and what an entry
-/// says beyond the result itself, only the section knew.
+/// Carries over the details that only the old status section has.
+///
+/// The executor keeps just the last result of each operation, so it reports neither earlier
+/// failures nor an entry's additional attributes.
 fn keep_what_the_section_knew(resource: &mut Element, old: &Element) {
     let same = |a: &Element, b: &Element| {
         let equal = |key: &str| a.get(key) == b.get(key);
@@ -276,7 +250,7 @@ fn by_resource(lrm: &Element) -> BTreeMap<&str, &Element> {
     resources.filter_map(|resource| Some((resource.id()?, resource))).collect()
 }
 
-/// Tells whether two `<lrm>` elements say the same, in whatever order.
+/// Returns `true` if two `<lrm>` elements have the same content, ignoring order.
 pub(super) fn same_history(one: Option<&Element>, other: Option<&Element>) -> bool {
     let (one, other) =
         (one.map(by_resource).unwrap_or_default(), other.map(by_resource).unwrap_or_default());
@@ -294,8 +268,10 @@ pub(super) fn is_last_failure(entry: &Element) -> bool {
     entry.id().is_some_and(|id| id.ends_with("_last_failure_0"))
 }
 
-/// A cancellation must not begin a history. A restarted executor does not know the agent of the operation, and the
-/// scheduler restarts a resource whose history names another agent.
+/// Returns `true` if the record is a cancellation, which must not create a resource history.
+///
+/// A restarted executor does not know the agent of the operation, and the scheduler restarts a
+/// resource whose history names another agent.
 fn is_cancellation(record: &OpRecord) -> bool {
     record.status == model::ExecStatus::Cancelled
 }
@@ -311,7 +287,7 @@ fn new_resource(record: &OpRecord) -> Element {
     resource
 }
 
-/// Returns the history of a record's resource, made if it is not there.
+/// Returns the history of a record's resource, creating it if necessary.
 fn resource_of<'a>(state: &'a mut Element, record: &OpRecord) -> &'a mut Element {
     if state.child("lrm").is_none() {
         let id = state.id().unwrap_or_default().to_owned();
@@ -332,14 +308,16 @@ fn resource_of<'a>(state: &'a mut Element, record: &OpRecord) -> &'a mut Element
     }
 }
 
-/// Returns where the history of a resource stands among all, or where it belongs.
+/// Returns the index of a resource's history, or the index at which to insert it.
 ///
-/// They are in the order of their ids: a walk over thousands for each result would cost the DC more than anything else.
+/// Histories are sorted by id, because a linear search through thousands of them for each result
+/// would dominate the DC's CPU time.
 fn place(resources: &Element, id: &str) -> Result<usize, usize> {
     resources.content().binary_search_by(|child| id_of(child).cmp(&Some(id)))
 }
 
-/// Puts the histories of each node in the order in which [`place`] finds them: another version may have another one.
+/// Sorts each node's histories by id, as [`search_history`] requires. Another version may send them
+/// in a different order.
 fn put_in_order(status: &mut Element) {
     for state in status.children_mut() {
         let Some(resources) = state.at_mut(&["lrm", "lrm_resources"]) else { continue };
@@ -356,7 +334,7 @@ fn id_of(content: &cib::Content) -> Option<&str> {
     }
 }
 
-/// Returns what a node's part of the section says of a resource.
+/// Returns the history of a resource from a `<node_state>` element.
 pub(super) fn history_of<'a>(state: &'a Element, resource: &str) -> Option<&'a Element> {
     let resources = state.at(&["lrm", "lrm_resources"])?;
     match resources.content().get(place(resources, resource).ok()?)? {
@@ -419,7 +397,7 @@ fn set_attribute(
     }
 }
 
-/// Makes an XML id out of an attribute's name: what may not stand in one becomes a dot.
+/// Converts an attribute name to an XML id by replacing invalid characters with dots.
 fn identifier(name: &str) -> String {
     name.chars()
         .map(|c| if c.is_alphanumeric() || matches!(c, '-' | '_' | '.') { c } else { '.' })

@@ -1,28 +1,28 @@
-//! What an action of a plan does.
+//! The kinds of action in a plan.
 
 use model::AgentAction;
 
-/// What an action of a plan does. The names are those of Pacemaker's transition graphs.
+/// The kind of an action in a plan. The names are those of Pacemaker's transition graphs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Task {
-    /// An action of a resource's agent. Points that others wait for have such names, too.
+    /// An action of a resource agent. Pseudo-actions use these names too.
     Agent(AgentAction),
-    /// Ends a repeated operation.
+    /// Cancels a recurring operation.
     Cancel,
     /// Erases the history of a resource on a node.
     Delete,
-    /// The same, under the name that it has as an action of the controller.
+    /// Erases the history of a resource on a node, as a controller action (`lrm_delete`).
     DeleteHistory,
     /// Clears a fail count.
     ClearFailCount,
-    /// Lets a node leave.
+    /// Allows a node to shut down.
     Shutdown,
     /// Fences a node.
     Fence,
 }
 
 impl Task {
-    /// Returns its name in a graph.
+    /// Returns the name used in a transition graph.
     pub fn name(&self) -> &str {
         match self {
             Self::Agent(action) => action.name(),

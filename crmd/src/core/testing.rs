@@ -1,5 +1,5 @@
-//! What the tests of this core share: records, and a controller with executors and a scheduler that say
-//! what the story wants.
+//! Test helpers: operation records, and a controller with scripted executors and a scripted
+//! scheduler.
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "a story looks for the few effects it is about")]
 
@@ -58,29 +58,31 @@ pub(crate) const CONFIG: &str = r#"<cib><configuration><crm_config><cluster_prop
     class="ocf" provider="test" type="Dummy"/></group></resources><constraints/></configuration>
     </cib>"#;
 
-/// A controller on node 1 and the world around it.
+/// A controller on node 1 with a simulated cluster around it.
 pub(crate) struct World {
     pub(crate) controller: Controller,
     pub(crate) now: u64,
     pub(crate) view: u64,
-    /// Commands that went to executors and were not looked at yet.
+    /// The commands sent to executors that the test has not consumed yet.
     pub(crate) sent: Vec<(NodeId, ExecutorCommand)>,
     /// All other effects, in order.
     pub(crate) effects: Vec<Effect>,
-    /// Graphs the scheduler answers with, in order; an empty graph when there is none left.
+    /// The graphs that the scheduler returns, in order. After the last one, it returns empty
+    /// graphs.
     pub(crate) graphs: VecDeque<String>,
-    /// Requests to the scheduler, with their reasons' plan number and document.
+    /// The plan number and CIB of each request to the scheduler.
     pub(crate) asked: Vec<(u64, Arc<Element>)>,
-    /// Whether the scheduler answers at once.
+    /// `true` if the scheduler responds immediately.
     pub(crate) scheduler: bool,
-    /// Whether the log commits at once.
+    /// `true` if the replicated log commits immediately.
     pub(crate) log: bool,
     pub(crate) records: BTreeMap<NodeId, NodeRecord>,
-    /// Histories that nodes answer a join with; who is not in it does not answer.
+    /// The history that each node returns for a join request. Nodes without an entry do not
+    /// respond.
     pub(crate) histories: BTreeMap<NodeId, Vec<OpRecord>>,
     pub(crate) reports: BTreeMap<NodeId, u64>,
     pub(crate) calls: i64,
-    /// Boots of nodes that are not in their first one.
+    /// The boot ids of the nodes that have rebooted.
     pub(crate) boots: BTreeMap<NodeId, BootId>,
 }
 
@@ -115,7 +117,7 @@ impl World {
         world
     }
 
-    /// A DC of three nodes that has made its first plan, which was empty.
+    /// Creates the DC of a three-node cluster that has completed its first, empty plan.
     pub(crate) fn formed() -> Self {
         let mut world = Self::new();
         world.see(&[1, 2, 3], true);
@@ -184,7 +186,7 @@ impl World {
         }
     }
 
-    /// The scheduler's answer to the last request.
+    /// Returns the scheduler's response to the last request.
     pub(crate) fn answer(&mut self) -> Event {
         let text = self.graphs.pop_front().unwrap_or_else(|| graph(""));
         Event::Planned {
@@ -218,7 +220,7 @@ impl World {
         self.tell(Event::TakeOver { duty: Duty::Dc, generation: Generation(1), term: Term(term) });
     }
 
-    /// Takes the operations sent since the last look.
+    /// Takes the operations sent since the last call.
     pub(crate) fn operations(&mut self) -> Vec<Operation> {
         std::mem::take(&mut self.sent)
             .into_iter()
@@ -235,7 +237,7 @@ impl World {
             .collect()
     }
 
-    /// Takes what was sent, like `start web on ser2`.
+    /// Takes the sent operations, formatted like `start web on ser2`.
     pub(crate) fn sent(&mut self) -> Vec<String> {
         self.operations()
             .into_iter()
@@ -313,7 +315,7 @@ pub(crate) fn graph(synapses: &str) -> String {
     format!("<transition_graph transition_id=\"1\">{synapses}</transition_graph>")
 }
 
-/// One operation on `web`, after others by number.
+/// Returns a synapse with one operation on `web` that waits for the action ids in `after`.
 pub(crate) fn operation(id: u32, task: &str, node: u32, interval: u32, after: &[u32]) -> String {
     let inputs: String = after
         .iter()
@@ -332,7 +334,7 @@ pub(crate) fn operation(id: u32, task: &str, node: u32, interval: u32, after: &[
     )
 }
 
-/// Something of the controller's own about a node, after others by number.
+/// Returns a synapse with a `<crm_event>` for a node.
 pub(crate) fn cluster_event(id: u32, task: &str, node: u32) -> String {
     format!(
         "<synapse><action_set><crm_event id=\"{id}\" operation=\"{task}\" operation_key=\"{task}\" \
@@ -341,7 +343,7 @@ pub(crate) fn cluster_event(id: u32, task: &str, node: u32) -> String {
     )
 }
 
-/// Returns the boots that the fencer was asked to end.
+/// Returns the boot id of each fencing request.
 pub(crate) fn fence_requests(world: &World) -> Vec<BootId> {
     let boot = |effect: &Effect| match effect {
         Effect::Fence { boot, .. } => Some(*boot),
@@ -350,7 +352,8 @@ pub(crate) fn fence_requests(world: &World) -> Vec<BootId> {
     world.effects.iter().filter_map(boot).collect()
 }
 
-/// What the real scheduler plans for the last request, without what recurs and what is a mere point.
+/// Runs the real scheduler on the last request and describes its actions, except recurring
+/// operations and pseudo-actions.
 pub(crate) fn planned(world: &World) -> Vec<String> {
     let document = &world.asked.last().unwrap().1;
     let plan = pengine::schedule(document, world.clock().wall, &pengine::Options::default());
@@ -363,7 +366,7 @@ pub(crate) fn planned(world: &World) -> Vec<String> {
         .collect()
 }
 
-/// The scheduler plans for nodes that the configuration knows.
+/// Adds three nodes to a CIB, because the scheduler only plans for configured nodes.
 pub(crate) fn with_nodes(text: &str) -> String {
     text.replace(
         "<nodes/>",

@@ -8,19 +8,20 @@ use super::in_flight::{OperationKey, pending_record};
 use super::interface::{Duty, Effect, Fault, Now};
 use super::state::{MemberState, Urgency};
 
-/// The way in which the scheduler sees a member that does not respond.
+/// The way in which an unresponsive member is presented to the scheduler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Treatment {
-    /// Its resources stay where they may be, and nothing new goes there.
+    /// The member's resources are left alone, and no new ones are placed on it.
     Wait,
-    /// It must be fenced.
+    /// The member must be fenced.
     Fence,
-    /// It counts as stopped, so that it delays nothing and is not fenced after each boot.
+    /// The member counts as stopped, so that it delays nothing and is not fenced after each boot.
     Ignore,
 }
 
 impl Controller {
-    /// Notes that a member has missed its deadline. The mark ends when its executor answers a join.
+    /// Marks a member as having missed its deadline. The mark is cleared when its executor responds
+    /// to a join request.
     pub(super) fn unresponsive(
         &mut self,
         now: Now,
@@ -48,21 +49,24 @@ impl Controller {
         }
     }
 
-    /// Returns `true` if the log shows that the cluster has started nothing in a member's boot, or has stopped it.
+    /// Returns `true` if the replicated log shows that the cluster has started nothing in a
+    /// member's current boot, or has stopped everything again.
     pub fn has_started_nothing(&self, node: NodeId) -> bool {
         let Some(record) = self.records.get(node) else { return false };
         let has_rebooted = !self.view.has_boot(node, record.boot);
         let has_stopped_all = record.state == RecordState::Clean && record.left_running.is_empty();
-        // A partition that ignores quorum starts resources without a record. Even so, a boot that has never joined a DC
-        // counts as empty: a lasting fault would have each boot fenced.
+        // A partition that ignores quorum starts resources without a record. A boot that has never
+        // joined a DC still counts as empty, because a persistent fault would otherwise get the
+        // node fenced after every boot.
         let is_empty = has_rebooted || (has_stopped_all && !self.config.options().ignores_quorum());
         is_empty && self.records.proposed(node).is_none()
     }
 
     /// Handles an operation whose result is overdue.
     ///
-    /// A member that responds is asked for the result, because its executor enforces the timeout and the operation
-    /// may have waited in a queue. On a member that does not respond, the operation has failed.
+    /// If the member is responsive, the result is requested again, because its executor enforces
+    /// the timeout and the operation may have been queued. Otherwise, the operation counts as
+    /// failed.
     pub(super) fn operation_overdue(
         &mut self,
         now: Now,
@@ -74,7 +78,7 @@ impl Controller {
             return self.reconnected(now, key.node, out);
         }
         let operation = self.in_flight.get(key).and_then(|sent| sent.operation.as_deref());
-        // a failed probe would count as a second active copy of a resource that runs elsewhere
+        // A failed probe would count as a second active copy of a resource that runs elsewhere.
         let Some(operation) = operation.filter(|_| key.runs_once() && !key.is_probe()) else {
             self.drop_operation(key);
             let reason = format!("{} sent no result for {}", self.name(key.node), key.resource);

@@ -1,4 +1,4 @@
-//! Why nothing happens: what the controller is waiting for, for `pcs status`.
+//! The conditions that the controller is waiting for, as shown by `pcs status`.
 
 use std::fmt;
 
@@ -9,102 +9,80 @@ use model::{NodeName, ResourceId, WallTime};
 use super::interface::Fault;
 use super::state::PendingOperation;
 
-/// An operation under way for this long is mentioned in status, in milliseconds.
+/// The duration after which a pending operation is shown in the status, in milliseconds.
 pub(super) const LONG_MS: u64 = 10_000;
 
-/// Something that isn't as it should be, or is waited for.
+/// A problem or pending condition that keeps the controller from making progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Waiting {
     /// The first plan waits for nodes that have not joined.
     FirstPlan {
-        /// Whom.
+        /// The nodes that have not joined.
         nodes: Vec<NodeName>,
-        /// At most this long, in milliseconds from now.
+        /// The maximum remaining wait, in milliseconds.
         remaining_ms: u64,
     },
-    /// A member does not answer; it is planned as if its resources were active.
-    Silent {
-        /// Who.
-        node: NodeName,
-    },
+    /// A member does not respond. Plans assume that its resources are still active.
+    Silent { node: NodeName },
     /// A member has missed its deadline. It is fenced if fencing is enabled.
-    Unresponsive {
-        /// The member.
-        node: NodeName,
-        /// The reason.
-        fault: Fault,
-    },
+    Unresponsive { node: NodeName, fault: Fault },
     /// A member on which nothing was started does not respond, and counts as stopped.
-    NotJoined {
-        /// The member.
-        node: NodeName,
-    },
+    NotJoined { node: NodeName },
     /// This partition has no quorum.
     NoQuorum {
-        /// What no-quorum-policy says.
+        /// The value of `no-quorum-policy`.
         policy: String,
     },
-    /// Fencing is wanted and there is no device: no resource is started.
+    /// Fencing is enabled but no fence device is configured, so no resource is started.
     NoFenceDevice,
     /// A node must be fenced before its resources can be recovered.
     Fencing {
-        /// Whom.
         node: NodeName,
-        /// What stands in the way.
+        /// The reason why the fencing has not completed.
         reason: String,
     },
-    /// The scheduler gave no plan.
+    /// The scheduler failed to produce a plan.
     PlanFailed {
-        /// What it died of.
+        /// The scheduler's error message.
         reason: String,
     },
-    /// Order constraints make actions wait for each other.
+    /// Order constraints form a dependency cycle.
     Circle {
-        /// `start web on ser2` …
+        /// The actions in the cycle, such as `start web on ser2`.
         actions: Vec<String>,
     },
-    /// An operation is under way for longer than usual.
+    /// An operation has been pending for longer than usual.
     Operation {
-        /// The resource.
         resource: ResourceId,
-        /// Where.
         node: NodeName,
-        /// `start` …
+        /// The name of the action, such as `start`.
         action: String,
-        /// How long, in milliseconds.
+        /// The time since the operation was requested, in milliseconds.
         since_ms: u64,
-        /// How long it may take, where this node knows.
+        /// The operation's timeout, if this node knows it.
         limit_ms: Option<u64>,
     },
-    /// The log has not taken this node's record: nothing is started there before that.
-    Record {
-        /// Whose.
-        node: NodeName,
-    },
-    /// A node was fenced, and is a member all the same: it has lost its storage or network, and not its power.
-    StillHere {
-        /// Whose.
-        node: NodeName,
-    },
+    /// A node's record is not committed to the replicated log yet. No resource starts on the node
+    /// until it is.
+    Record { node: NodeName },
+    /// A node was fenced but is still a member, because the device cut off its storage or network
+    /// and not its power.
+    StillHere { node: NodeName },
     /// A node has returned without a reboot after it was cut off from its storage or network.
-    Quarantine {
-        /// The node.
-        node: NodeName,
-    },
-    /// A node is leaving; its resources are being stopped.
+    Quarantine { node: NodeName },
+    /// A node is shutting down, and its resources are being stopped.
     Leaving {
-        /// Who.
         node: NodeName,
-        /// What could not be stopped there, and is not tried again.
+        /// The resources whose stop failed and will not be retried.
         stuck: Vec<String>,
     },
     /// The whole cluster is in maintenance mode.
     Maintenance,
 }
 
-/// Returns what a node that does not decide can tell from the status section: which operations take
-/// long.
+/// Returns the long-running operations in the status section. Used on nodes other than the DC or
+/// coordinator.
 pub(super) fn seen_from_afar<'a>(
     pending: impl Iterator<Item = &'a PendingOperation>,
     now: WallTime,
@@ -176,7 +154,8 @@ impl fmt::Display for Waiting {
             Self::Operation { resource, node, action, since_ms, limit_ms } => {
                 let seconds = since_ms / 1000;
                 match limit_ms {
-                    // its time begins when the agent does
+                    // The timeout only starts when the agent does, so a queued operation can exceed
+                    // it.
                     Some(limit) if since_ms > limit => write!(
                         f,
                         "{action} of {resource} was asked of {node} {seconds} s ago, which has not begun it or cannot end it"

@@ -1,4 +1,5 @@
-//! An index of the operation histories in the status section, so that a simulated result costs no search.
+//! An index of the operation histories in the status section, which avoids a search for each
+//! simulated result.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,12 +22,12 @@ struct Position {
 /// The history of one resource on one node.
 pub(super) struct History<'a> {
     pub(super) element: &'a mut Element,
-    /// A later element of the node has the same id.
+    /// `true` if a later element of the same node has the same id.
     is_repeated: bool,
 }
 
 impl History<'_> {
-    /// Returns the call number for a new result. A history that exists twice counts as empty.
+    /// Returns the call id for a new result. A duplicated history counts as empty.
     pub(super) fn next_call(&self) -> i64 {
         if self.is_repeated {
             return 1;

@@ -1,5 +1,7 @@
-//! An executor as the controller may rely on it: one operation at a time per resource, the same
-//! transition key never twice, older authority refused, results told until acknowledged.
+//! A mock executor with the guarantees that the controller relies on.
+//!
+//! It runs one operation at a time per resource, never runs a transition key twice, refuses stale
+//! authority, and repeats results until they are acknowledged.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,9 +13,9 @@ use model::{
 #[derive(Default)]
 pub struct Lane {
     queue: VecDeque<(i64, Operation)>,
-    /// What runs, and when it ends.
+    /// The call id, the operation and the end time of the running operation.
     pub running: Option<(i64, Operation, u64)>,
-    /// Whether the resource is active.
+    /// `true` if the resource is active.
     pub active: bool,
     recurring: BTreeMap<u64, (i64, Operation, Option<OpRecord>)>,
     last: Option<OpRecord>,
@@ -32,7 +34,7 @@ pub struct Executor {
 }
 
 impl Executor {
-    /// Makes an executor that lives in a boot.
+    /// Creates an executor for the given boot.
     pub fn new(boot: u128, id: u128) -> Self {
         Self {
             boot: BootId(boot),
@@ -45,7 +47,7 @@ impl Executor {
         }
     }
 
-    /// Takes a command; returns what to report at once.
+    /// Handles a command and returns the immediate reports.
     pub fn command(&mut self, now: u64, command: ExecutorCommand) -> Vec<ExecutorReport> {
         match command {
             ExecutorCommand::Join { authority } => {
@@ -100,7 +102,7 @@ impl Executor {
         }
     }
 
-    /// Takes an operation out of the queue before it begins.
+    /// Cancels a queued operation that has not started yet.
     fn withdraw(&mut self, now: u64, resource: &str, key: &str) -> Option<ExecutorReport> {
         let lane = self.lanes.get_mut(resource)?;
         let place = lane.queue.iter().position(|(_, o)| o.transition_key == key)?;
@@ -144,7 +146,7 @@ impl Executor {
         None
     }
 
-    /// Returns the next operation of a resource that may begin now.
+    /// Starts and returns a resource's next queued operation, unless one is already running.
     pub fn begin(&mut self, resource: &str, ends: impl FnOnce() -> u64) -> Option<Operation> {
         let lane = self.lanes.get_mut(resource)?;
         if lane.running.is_some() {
@@ -155,7 +157,7 @@ impl Executor {
         Some(operation)
     }
 
-    /// Ends what is due; returns what to report.
+    /// Completes the operations that are due and returns their reports.
     pub fn end_due(
         &mut self,
         now: u64,
@@ -187,7 +189,7 @@ impl Executor {
         ended.into_iter().map(|record| self.tell(record)).collect()
     }
 
-    /// A resource dies; its monitor notices.
+    /// Simulates a resource failure and returns the report of the monitor that detects it.
     pub fn kill(&mut self, now: u64, resource: &str) -> Option<ExecutorReport> {
         let lane = self.lanes.get_mut(resource)?;
         let (call, operation, told) = lane.recurring.values().next()?.clone();

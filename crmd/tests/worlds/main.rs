@@ -1,9 +1,11 @@
-//! Random worlds: three controllers with executors and a small scheduler, under crashes, lost messages,
-//! changes of DC, dying resources and changing wishes. No resource may ever begin to start while
-//! it is, or becomes, active elsewhere; and when all is quiet everything runs once and rests.
+//! A randomized simulation of three controllers with executors and a scheduler. It injects crashes,
+//! lost messages, DC changes, resource failures and configuration changes.
 //!
-//! `WORLD_SEED=7 cargo test -p crmd --test worlds -- --nocapture` replays one with its events,
-//! `WORLD_SEEDS=1000` tries that many.
+//! A resource must never start while it is active or starting elsewhere. After the faults end, each
+//! resource must run exactly once and stay in place.
+//!
+//! `WORLD_SEED=7 cargo test -p crmd --test worlds -- --nocapture` replays one seed and prints its
+//! events. `WORLD_SEEDS=1000` sets the number of seeds to run.
 
 #![allow(
     clippy::unwrap_used,
@@ -35,7 +37,7 @@ use model::{
 const STEP_MS: u64 = 5;
 const RESOURCES: [&str; 4] = ["a", "b", "c", "d"];
 
-/// A generator of numbers that one seed decides.
+/// A seeded random number generator.
 struct Dice(fastrand::Rng);
 
 impl Dice {
@@ -56,27 +58,28 @@ enum Mail {
 struct Letter {
     from: u32,
     to: u32,
-    /// The boot, or the incarnation of the node daemon, it is meant for.
+    /// The boot, or the incarnation of the node daemon, to which the message is addressed.
     life: u128,
     mail: Mail,
 }
 
 struct Node {
     controller: Controller,
-    /// Grows with each start of the node daemon, over all boots.
+    /// The incarnation of the node daemon. It increases with each start, across reboots.
     life: u64,
     executor: Executor,
     up: bool,
-    /// The view is told of changes a little later than they happen.
+    /// The time at which the node receives the next membership view, shortly after the actual
+    /// change.
     told_at: Option<u64>,
 }
 
-/// Who makes the plans.
+/// The scheduler used in a simulation.
 #[derive(Clone, Copy, Debug)]
 enum Scheduler {
-    /// The one in this test.
+    /// The minimal scheduler of this test.
     Small,
-    /// The one that is shipped.
+    /// The production scheduler.
     Real,
 }
 
@@ -88,7 +91,7 @@ struct World {
     lives: u64,
     term: u64,
     dc: u32,
-    /// When the next DC takes over.
+    /// The time at which the next DC takes over.
     election_at: Option<u64>,
     nodes: BTreeMap<u32, Node>,
     letters: BTreeMap<(u64, u64), Letter>,
@@ -185,7 +188,8 @@ impl World {
         }
     }
 
-    /// A new node daemon that knows what its disk and its peers tell it.
+    /// Creates the controller of a newly started node daemon, with the state that it would get from
+    /// its disk and peers.
     fn daemon(&mut self, id: u32) -> (Controller, u64) {
         self.lives += 1;
         let mut controller = Controller::new(Identity {
@@ -307,7 +311,7 @@ impl World {
         }
     }
 
-    /// What an executor says goes to the DC; if there is none, it is told again later.
+    /// Sends an executor's report to the DC. If there is no DC, the report is repeated later.
     fn report(&mut self, id: u32, report: ExecutorReport) {
         let event = Event::Executor { node: NodeId(id), report };
         self.post(id, self.dc, Mail::Controller(event));
@@ -369,8 +373,8 @@ impl World {
         }
     }
 
-    /// The invariants: what begins to start is not active elsewhere, nor becoming so; and a start
-    /// is not repeated.
+    /// Asserts that a starting resource is not already active on this node, and is neither active
+    /// nor starting on another.
     fn check_alone(&self, id: u32, resource: &str) {
         let here = self.nodes[&id].executor.lanes.get(resource);
         assert!(here.is_none_or(|lane| !lane.active), "the start of {resource} is repeated");
@@ -412,7 +416,7 @@ impl World {
             for id in up.iter().copied().filter(|id| *id != dc) {
                 self.tell(id, Event::StepDown);
             }
-            // a leader is elected only after the change was noticed
+            // A leader is elected only after the membership change has been detected.
             self.nodes.get_mut(&self.dc).unwrap().told_at = None;
             let view = self.view();
             self.tell(self.dc, Event::View(view));
@@ -509,7 +513,7 @@ impl World {
         }
     }
 
-    /// A node is let go: nothing may be active there, nor may anything be about to be.
+    /// Shuts a node down, and asserts that no resource is active or starting on it.
     fn leaves(&mut self, id: u32) {
         self.say(&format!("ser{id} leaves"));
         let node = &self.nodes[&id];
@@ -526,7 +530,8 @@ impl World {
         self.goes(id, Executor::new(boot, executor));
     }
 
-    /// All that is on its way between two nodes is lost; then both ends notice.
+    /// Drops all messages in transit between a node and the DC, then notifies both of the
+    /// reconnection.
     fn break_link(&mut self, id: u32) {
         if id == self.dc {
             return;
@@ -536,7 +541,7 @@ impl World {
         self.letters.retain(|_, letter| {
             (letter.from, letter.to) != (id, dc) && (letter.from, letter.to) != (dc, id)
         });
-        // what the log carries arrives all the same
+        // Replicated state still arrives.
         for (a, b) in [(id, dc), (dc, id)] {
             for event in
                 [Event::Config(Arc::clone(&self.config)), Event::NodeRecords(self.records.clone())]
@@ -554,7 +559,7 @@ impl World {
         }
     }
 
-    /// What the attributes' own core does when it sees a node under another boot.
+    /// Clears a node's attributes if it has rebooted, as the real attribute store does.
     fn clear_attributes_of_another_boot(&mut self, id: u32) {
         let node = NodeId(id);
         let known = self.records.get(&node).map(|record| record.boot);
@@ -627,11 +632,11 @@ fn tell_the_story_of(scheduler: Scheduler, seed: u64, loud: bool) {
     world.run(65_000, false);
     world.bring_back();
     world.run(70_000, false);
-    // failed starts have banned nodes for good; a human cleans up
+    // Failed starts ban nodes permanently, so simulate an administrator's cleanup.
     let refresh = Cleanup { only_failed: true, ..Cleanup::default() };
     world.tell(world.dc, Event::Cleanup(refresh));
     world.run(85_000, false);
-    // starts may have failed again
+    // More starts may have failed since the first cleanup.
     let refresh = Cleanup { only_failed: true, ..Cleanup::default() };
     world.tell(world.dc, Event::Cleanup(refresh));
     world.run(110_000, false);

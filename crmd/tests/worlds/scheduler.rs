@@ -1,12 +1,12 @@
-//! A scheduler small enough to be seen through: every resource runs on one node, the preferred one
-//! if that may be; what runs well stays unless another node is preferred.
+//! A minimal scheduler for tests. Each resource runs on one node, the preferred one if possible. A
+//! healthy resource moves only if another node is preferred.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use cib::Element;
 
-/// What a node's history says of a resource.
+/// The state of a resource according to a node's history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     Unknown,
@@ -16,7 +16,7 @@ enum State {
     Failed,
 }
 
-/// Returns the transition graph for a document, as XML text.
+/// Returns the transition graph for a CIB, as XML text.
 pub fn plan(document: &Element) -> String {
     let status = document.child("status").expect("a status section");
     let members: Vec<&Element> =
@@ -91,7 +91,7 @@ fn banned(node: &Element, resource: &str) -> bool {
 struct Graph {
     text: String,
     actions: u32,
-    /// By node, what must be over before it may go.
+    /// The ids of the actions that must finish before each node may shut down.
     stops: BTreeMap<u32, Vec<u32>>,
 }
 
@@ -115,7 +115,8 @@ impl Graph {
                 State::Starting | State::Started { .. } if wanted != Some(*node) => {
                     before.push(self.add("stop", resource, *node, 0, &[]));
                 }
-                // as Pacemaker does, for it takes it to be lost
+                // Plan the start again. Pacemaker does the same, because it assumes that the
+                // pending start is lost.
                 State::Starting => {}
                 State::Started { monitored } => {
                     runs_well = true;

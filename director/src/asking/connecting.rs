@@ -1,5 +1,7 @@
-//! Looks whether servers take connections: most checks are that, and a director can have thousands of servers. Many are
-//! asked together, because a task, a timer and a place in epoll for each cost more than the connection itself.
+//! Checks that servers accept TCP connections.
+//!
+//! This is the most common check, and a director can have thousands of servers. Checks are batched,
+//! because a task, a timer and an epoll entry for each would cost more than the connection itself.
 
 use std::io;
 use std::net::SocketAddr;
@@ -12,13 +14,13 @@ use socket2::{Domain, Socket, Type};
 use super::Plain;
 use super::failed;
 
-/// So many connections begin before something else gets its turn.
+/// The number of connections to open before yielding to other tasks.
 const AT_ONCE: usize = 32;
 
-/// Between two looks at the connections that are on their way, at first and at last.
+/// The minimum and maximum interval between polls of the pending connections.
 const LOOKS: [Duration; 2] = [Duration::from_millis(1), Duration::from_millis(20)];
 
-/// Connects to each address, and passes on how that went, with the place of the address.
+/// Connects to each address, and calls the callback with the index of the address and the result.
 pub(super) async fn accept(
     addresses: &[SocketAddr],
     patience: Duration,
@@ -36,7 +38,7 @@ pub(super) async fn accept(
         }
     }
     while !open.is_empty() {
-        // a server far away is looked at less often
+        // The poll interval grows with the elapsed time, so slow servers are polled less often.
         tokio::time::sleep((began.elapsed() / 8).clamp(LOOKS[0], LOOKS[1])).await;
         let is_late = began.elapsed() >= patience;
         let has_ended = ended(&open);
@@ -62,17 +64,19 @@ fn begin(address: SocketAddr) -> io::Result<Socket> {
     }
 }
 
-/// Tells which connections are there, or refused.
+/// Returns for each socket whether its connection attempt has succeeded or failed.
 fn ended(open: &[(usize, Socket)]) -> Vec<bool> {
     let mut all: Vec<PollFd<'_>> =
         open.iter().map(|(_, socket)| PollFd::new(socket.as_fd(), PollFlags::POLLOUT)).collect();
-    // one that fails is repeated with the next look
+    // A failed poll is repeated in the next round.
     let _count = poll(&mut all, PollTimeout::ZERO);
     all.iter().map(|one| one.any().unwrap_or(false)).collect()
 }
 
-/// Ends a connection with a reset. Closed in order, it would stay in the tables of the kernel for two minutes, and those
-/// of a thousand servers would fill them.
+/// Returns the result of a connection attempt, and makes the socket close with a reset.
+///
+/// After an orderly close, a connection stays in the kernel's tables for two minutes, and checks of
+/// a thousand servers would fill them.
 fn end(socket: &Socket) -> io::Result<()> {
     match socket.take_error()? {
         Some(error) => Err(error),

@@ -1,4 +1,4 @@
-//! A request to a web server. It is one of HTTP/1.0, so that the answer is never in pieces.
+//! A minimal HTTP client. It uses HTTP/1.0, so that responses are never chunked.
 
 use std::net::SocketAddr;
 
@@ -9,12 +9,12 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use super::{Plain, as_expected};
 use crate::core::Status;
 
-/// So much of an answer is looked at.
+/// The maximum number of response bytes to read.
 const ANSWER_MAX: usize = 1 << 20;
 
 const NOT_HTTP: &str = "its answer is not HTTP";
 
-/// What is asked for and what must come back.
+/// An HTTP request and the requirements for its response.
 #[derive(Clone, Copy, Debug)]
 pub struct HttpRequest<'a> {
     pub path: &'a str,
@@ -22,7 +22,7 @@ pub struct HttpRequest<'a> {
     pub status: &'a Status,
     pub expect: Option<&'a Regex>,
     pub digest: Option<&'a str>,
-    /// Whether a redirect is returned instead of checked.
+    /// `true` if a redirect is returned to the caller instead of being checked.
     pub follows: bool,
 }
 
@@ -45,7 +45,7 @@ impl HttpRequest<'_> {
         let mut answer = Vec::new();
         let mut status = None;
         while answer.len() < ANSWER_MAX {
-            // many servers end an encrypted connection without the message that announces it
+            // Many servers close a TLS connection without sending `close_notify`.
             let length = match stream.read_buf(&mut answer).await {
                 Ok(length) => length,
                 Err(error) if error.kind() == std::io::ErrorKind::UnexpectedEof => 0,
@@ -108,7 +108,8 @@ fn head_length(answer: &[u8]) -> Option<usize> {
     answer.windows(4).position(|bytes| bytes == b"\r\n\r\n").map(|position| position + 4)
 }
 
-/// Tells whether all has come that the answer says it has: some servers do not close.
+/// Returns `true` if the body has reached its `Content-Length`. Some servers do not close the
+/// connection.
 fn is_whole(answer: &[u8]) -> bool {
     let Some(head) = head_length(answer) else { return false };
     let length: Option<usize> = header(answer, "content-length").and_then(|text| text.parse().ok());

@@ -1,4 +1,4 @@
-//! Asks a real server whether it is well.
+//! Health checks of real servers.
 
 mod connecting;
 mod http;
@@ -20,17 +20,18 @@ use regex::bytes::Regex;
 pub use self::http::HttpRequest;
 use crate::core::{Answer, Check, Probe, Settings};
 
-/// What all checks of a director share.
+/// Runs the health checks of a director and holds their shared state.
 #[derive(Clone, Debug)]
 pub(crate) struct Asker {
     timeout: Duration,
-    /// The regular expressions of the settings, by their text.
+    /// The compiled regular expressions of the settings, by source text.
     patterns: Arc<BTreeMap<String, Regex>>,
     tls: Arc<rustls::ClientConfig>,
     udp: udp::UdpCheck,
 }
 
-/// The end of a check that knows nothing of weights: well, or the reason why not.
+/// The result of a check that reports no weight. The error is the reason why the server is
+/// unhealthy.
 type Plain = Result<(), String>;
 
 impl Asker {
@@ -41,7 +42,7 @@ impl Asker {
             _ => &[],
         });
         let texts = pages.filter_map(|page| page.expect.as_ref()).chain(&settings.expect);
-        // The settings have validated them.
+        // The patterns were validated when the settings were parsed.
         let patterns = texts.filter_map(|text| Some((text.clone(), Regex::new(text).ok()?)));
         Self {
             timeout: Duration::from_millis(settings.timing.timeout_ms),
@@ -51,7 +52,7 @@ impl Asker {
         }
     }
 
-    /// Takes other settings, and keeps what the checks have learned about hosts.
+    /// Applies new settings, and keeps the set of hosts that respond to pings.
     pub(crate) fn change(&mut self, settings: &Settings) {
         *self = Self { udp: self.udp.clone(), ..Self::new(settings) };
     }
@@ -72,7 +73,7 @@ impl Asker {
         tokio::time::timeout(self.timeout, check).await.unwrap_or_else(|_| Err(late(self.timeout)))
     }
 
-    /// Asks several servers whether they take connections, and passes on each answer when it is there.
+    /// Runs a batch of TCP checks, and calls the callback with each result as it arrives.
     pub(crate) async fn connect(&self, probes: Vec<Probe>, mut answer: impl FnMut(Probe, Answer)) {
         let addresses: Vec<SocketAddr> = probes.iter().map(address).collect();
         let answer = |place: usize, plain: Plain| {
@@ -81,7 +82,7 @@ impl Asker {
         connecting::accept(&addresses, self.timeout, answer).await;
     }
 
-    /// Checks a server, and waits no longer than the answer may take.
+    /// Checks a server, subject to the configured timeout.
     pub(crate) async fn ask(&self, probe: &Probe) -> Answer {
         let address = address(probe);
         let expect = self.pattern(probe.expect.as_ref());
@@ -129,7 +130,7 @@ fn late(patience: Duration) -> String {
 
 pub(crate) use programs::run;
 
-/// Tells whether a text is as expected.
+/// Returns an error if `expect` is set and does not match `text`.
 fn as_expected(text: &[u8], expect: Option<&Regex>) -> Plain {
     match expect {
         Some(expect) if !expect.is_match(text) => {

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use super::{Asker, HttpRequest, Plain, address, simple, tls};
 use crate::core::{Page, Probe};
 
-/// A page that is redirected more often than this is in a loop.
+/// The maximum number of redirects to follow before assuming a loop.
 const REDIRECTS_MAX: usize = 7;
 
 /// The destination of one request.
@@ -18,7 +18,8 @@ struct Target {
 }
 
 impl Target {
-    /// Applies a `Location` header. The same server gets the next request, because it is the one that is checked.
+    /// Applies a `Location` header. The IP address stays the same, because the check is about this
+    /// server.
     fn redirect(&mut self, location: &str) -> Plain {
         if !location.bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err("it redirects to an invalid URL".to_owned());
@@ -52,7 +53,7 @@ impl Target {
 }
 
 impl Asker {
-    /// Checks all pages. Each one has the whole timeout.
+    /// Checks all pages. The timeout applies to each page separately.
     pub(super) async fn pages(&self, probe: &Probe, pages: &[Page]) -> Plain {
         for page in pages {
             let result = self.in_time(self.page(probe, page)).await;

@@ -1,4 +1,4 @@
-//! An administrator's command lines: as checks, and when the quorum of servers changes.
+//! Runs user-defined commands, as health checks and as hooks for changes of the server quorum.
 
 use std::process::{Output, Stdio};
 
@@ -10,14 +10,14 @@ use super::as_expected;
 use crate::core::{Answer, Probe, Program};
 use crate::nftables::path;
 
-/// Kills all that a command has started when nobody waits for it any more.
+/// A guard that kills a command's process group when dropped.
 struct Group(Option<u32>);
 
 impl Drop for Group {
     fn drop(&mut self) {
         let group = self.0.and_then(|id| i32::try_from(id).ok());
         if let Some(group) = group {
-            // one that has ended already is fine
+            // The error is ignored because the group may have exited already.
             let _ended = nix::sys::signal::killpg(
                 nix::unistd::Pid::from_raw(group),
                 nix::sys::signal::Signal::SIGKILL,
@@ -26,7 +26,7 @@ impl Drop for Group {
     }
 }
 
-/// Prepares a program; `words` are its file and arguments.
+/// Builds the command for a program. `words` holds the executable and its arguments.
 fn command(program: &Program, words: &[String]) -> Result<Command, String> {
     let (file, arguments) = words.split_first().ok_or("there is no program")?;
     let mut command = Command::new(file);
@@ -44,11 +44,11 @@ fn command(program: &Program, words: &[String]) -> Result<Command, String> {
     Ok(command)
 }
 
-/// Runs a program to its end.
+/// Runs a program and waits for it to exit.
 pub(crate) async fn run(program: &Program) -> Result<Output, String> {
     let failed = |error: std::io::Error| format!("`{}` cannot be run: {error}", program.name());
     let child = match command(program, &program.words)?.spawn() {
-        // A script without a `#!` line is one for the shell.
+        // A script without a `#!` line is run by the shell.
         Err(error) if error.raw_os_error() == Some(nix::libc::ENOEXEC) => {
             command(program, &[&["/bin/sh".to_owned()], &program.words[..]].concat())?.spawn()
         }
@@ -57,13 +57,13 @@ pub(crate) async fn run(program: &Program) -> Result<Output, String> {
     let child = child.map_err(failed)?;
     let mut group = Group(child.id());
     let output = child.wait_with_output().await.map_err(failed)?;
-    // its number may be another's now
+    // The process has exited and its id may be reused, so the guard must not kill it.
     group.0 = None;
     Ok(output)
 }
 
-/// Runs a check: `%h` and `%p` in its line are the server's address and port. An exit status from 2 on is a weight
-/// plus 2, where that was asked for.
+/// Runs a command check, with `%h` and `%p` replaced by the server's address and port. With dynamic
+/// weights, an exit status `n` of 2 or more sets the weight to `n - 2`.
 pub(super) async fn check(program: &Program, probe: &Probe, expect: Option<&Regex>) -> Answer {
     let output = run(&program.for_server(probe.ip, probe.port)).await?;
     let weight = output.status.code().and_then(|code| u32::try_from(code).ok()?.checked_sub(2));

@@ -9,7 +9,7 @@ use tokio::process::{Child, Command};
 
 use super::tests::{ask, closed};
 
-/// Tells whether a program is installed, and reports the test as skipped otherwise.
+/// Returns `true` if a program is installed. Otherwise reports the test as skipped.
 fn is_installed(program: &str, package: &str) -> bool {
     let is_there = Path::new(program).exists();
     if !is_there {
@@ -19,7 +19,8 @@ fn is_installed(program: &str, package: &str) -> bool {
     is_there
 }
 
-/// Starts a server and waits until it listens. It ends when the result is dropped.
+/// Starts a server and waits until it listens. The server is killed when the returned child is
+/// dropped.
 async fn start(program: &str, arguments: &[&str], port: u16) -> Child {
     let mut command = Command::new(program);
     command.stderr(Stdio::piped());
@@ -44,7 +45,8 @@ async fn check(text: &str, port: u16) -> Result<(), String> {
 const CERTIFICATES: &str = "openssl ecparam -name prime256v1 -genkey -out key && \
     openssl req -new -x509 -key key -subj /CN=other -addext subjectAltName=DNS:other -out v3";
 
-/// Has X.509 version 1, as `openssl x509 -req` of OpenSSL 3.0 makes it. Later versions need an option for that.
+/// A shell command that creates an X.509 version 1 certificate. This is the default of
+/// `openssl x509 -req` in OpenSSL 3.0, while later versions need an option.
 const VERSION_1: &str = "openssl req -new -x509v1 -config /dev/null -key key -subj /CN=other -out v1 || \
     openssl req -new -key key -subj /CN=other | openssl x509 -req -signkey key -out v1; \
     openssl x509 -in v1 -noout -text | grep -q 'Version: 1 '";

@@ -26,7 +26,7 @@ pub async fn smtp(stream: impl AsyncRead + AsyncWrite + Unpin, expect: Option<&R
     stream.write_all(b"QUIT\r\n").await.map_err(|error| failed(&error))
 }
 
-/// Reads a reply of one or more lines, which must have this code.
+/// Reads an SMTP reply of one or more lines, and checks that each line starts with `code`.
 async fn smtp_reply(stream: impl AsyncBufRead + Unpin, code: &str) -> Result<String, String> {
     let mut stream = stream.take(SMTP_REPLY_BYTES_MAX);
     let mut text = String::new();
@@ -57,7 +57,8 @@ pub fn dns(datagram: &[u8], name: &str) -> Option<Plain> {
     })
 }
 
-/// Tells whether a packet from a raw socket is the reply of `host` to the echo request with this id.
+/// Returns `true` if a packet from a raw socket is the reply of `host` to the echo request with
+/// this id.
 pub fn is_echo(packet: &[u8], host: IpAddr, id: [u8; 2]) -> bool {
     let (header_bytes, reply_type) = match host {
         // Only IPv4 packets come with their IP header.

@@ -1,4 +1,4 @@
-//! Checks that need a few packets: a connection, a name, an echo.
+//! Socket helpers, the DNS check and the ping check.
 
 use std::net::{IpAddr, SocketAddr, UdpSocket as StdSocket};
 
@@ -25,7 +25,7 @@ pub(super) async fn socket(address: SocketAddr) -> Result<UdpSocket, String> {
 /// Sends a query to a name server.
 pub(super) async fn name_server(address: SocketAddr, query: &DnsQuery) -> Plain {
     let name = &query.name;
-    // a new port for each question, which tells answers apart
+    // Each query uses a new source port, so a fixed id is enough to match the response.
     let mut question = vec![DNS_ID[0], DNS_ID[1], 1, 0, 0, 1, 0, 0, 0, 0, 0, 0];
     for label in name.split('.').filter(|label| !label.is_empty()) {
         question.push(u8::try_from(label.len()).unwrap_or(0));
@@ -49,7 +49,7 @@ pub(super) async fn name_server(address: SocketAddr, query: &DnsQuery) -> Plain 
     }
 }
 
-/// Sends a DNS message over TCP and returns the response. Each has its length in front.
+/// Sends a DNS message over TCP and returns the response. Both are prefixed with their length.
 async fn exchange(mut stream: TcpStream, message: &[u8]) -> std::io::Result<Vec<u8>> {
     let length = u16::try_from(message.len()).unwrap_or(u16::MAX).to_be_bytes();
     stream.write_all(&[&length, message].concat()).await?;
@@ -58,7 +58,7 @@ async fn exchange(mut stream: TcpStream, message: &[u8]) -> std::io::Result<Vec<
     Ok(response)
 }
 
-/// Sends an echo request and waits for its answer.
+/// Sends an ICMP echo request and waits for the reply.
 pub(super) async fn echo(ip: IpAddr) -> Plain {
     let (domain, protocol, question) = match ip {
         IpAddr::V4(_) => (Domain::IPV4, Protocol::ICMPV4, 8),
@@ -67,9 +67,10 @@ pub(super) async fn echo(ip: IpAddr) -> Plain {
     let socket = Socket::new(domain, Type::RAW, Some(protocol)).map_err(|error| failed(&error))?;
     socket.connect(&SocketAddr::new(ip, 0).into()).map_err(|error| failed(&error))?;
     socket.set_nonblocking(true).map_err(|error| failed(&error))?;
-    // connected, it sends and receives like one for datagrams
+    // A connected raw socket sends and receives like a UDP socket.
     let socket = UdpSocket::from_std(StdSocket::from(socket)).map_err(|error| failed(&error))?;
-    // answers to other programs on this host come to this socket, too
+    // This socket also receives replies for other programs on this host, so the process id marks
+    // our request.
     let mark = std::process::id().to_be_bytes();
     let mut packet = [question, 0, 0, 0, mark[2], mark[3], 0, 1];
     if ip.is_ipv4() {
@@ -86,7 +87,7 @@ pub(super) async fn echo(ip: IpAddr) -> Plain {
     }
 }
 
-/// Returns the checksum of the internet protocols over an even number of bytes.
+/// Returns the Internet checksum of an even number of bytes.
 fn checksum(bytes: &[u8]) -> u16 {
     let sum: u32 = bytes.chunks(2).map(|pair| u32::from(pair[0]) << 8 | u32::from(pair[1])).sum();
     let folded = (sum & 0xffff) + (sum >> 16);

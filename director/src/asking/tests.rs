@@ -1,4 +1,4 @@
-//! Each check against a server that is well, and one that is not.
+//! Tests of each check against a healthy and an unhealthy server.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -9,7 +9,7 @@ use super::*;
 
 const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
-/// Asks once, with these parameters; tells whether the server is well.
+/// Runs one check with the given parameters.
 pub(super) async fn ask(check: &str, port: u16, options: &[(&str, &str)]) -> Plain {
     answer(check, port, options).await.map(drop)
 }
@@ -25,25 +25,26 @@ async fn answer(check: &str, port: u16, options: &[(&str, &str)]) -> Answer {
     Asker::new(&settings).ask(&probe).await
 }
 
-/// Gives each client this text, behind a question if there is one to wait for.
+/// Starts a server that sends `text` to each client, and returns its port. If `waits` is `true`, it
+/// first waits for a request.
 async fn server(waits: bool, text: &'static str) -> u16 {
     let listener = TcpListener::bind((HERE, 0)).await.unwrap();
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
-            // a check that only connects asks nothing
+            // A TCP check only connects and sends no request.
             if waits && stream.read_buf(&mut Vec::new()).await.is_err() {
                 continue;
             }
             stream.write_all(text.as_bytes()).await.unwrap();
-            // until the client has read it
+            // Keep the connection open until the client has read the response.
             stream.read_to_end(&mut Vec::new()).await.unwrap_or_default();
         }
     });
     port
 }
 
-/// A port of this host on which nobody listens.
+/// Returns a local port with no listener.
 pub(super) async fn closed() -> u16 {
     TcpListener::bind((HERE, 0)).await.unwrap().local_addr().unwrap().port()
 }

@@ -1,5 +1,5 @@
-//! Encrypted connections to real servers. Whose certificate a server shows is not what a check is about: it is asked
-//! by its address, which is in no certificate.
+//! TLS connections to real servers. Certificates are not verified, because a health check connects
+//! by IP address, which the certificate does not contain.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -12,8 +12,9 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-/// Accepts any certificate without reading it. The signatures of the handshake prove nothing about an untrusted
-/// certificate, and rustls cannot verify them for one of X.509 version 1.
+/// A verifier that accepts any certificate without parsing it. Handshake signatures are not checked
+/// either: they prove nothing for an untrusted certificate, and rustls cannot verify them for X.509
+/// version 1.
 #[derive(Debug)]
 struct AnyCertificate(Arc<CryptoProvider>);
 
@@ -72,7 +73,7 @@ pub(super) async fn encrypt(
     address: SocketAddr,
     host: Option<&str>,
 ) -> Result<TlsStream<TcpStream>, String> {
-    // The port of a site is no part of its TLS name, and an address is not sent as a name.
+    // The TLS server name excludes the port, and an IP address is not sent as a name.
     let name = host.and_then(|host| host.split(':').next());
     let name = name.and_then(|name| ServerName::try_from(name.to_owned()).ok());
     let name = name.unwrap_or_else(|| ServerName::from(address.ip()));

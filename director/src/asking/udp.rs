@@ -1,5 +1,5 @@
-//! The check of a UDP service. A working service may ignore a datagram, and so does a host without power. An echo
-//! request and the errors of the network tell them apart.
+//! The health check for UDP services. A working service may ignore a datagram, just like a host
+//! that is powered off. A ping and ICMP errors distinguish the two.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -15,13 +15,14 @@ use super::{Plain, failed, late, simple};
 /// A running host refuses a datagram for a closed port within this time.
 const REFUSAL_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// Linux reports an absent neighbour after three seconds.
+/// The time to wait for a "host unreachable" error. Linux reports a missing neighbour after three
+/// seconds.
 const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// Checks UDP services. Its clones share their knowledge of hosts.
+/// A checker for UDP services. Clones share the set of hosts that respond to pings.
 #[derive(Clone, Debug, Default)]
 pub(super) struct UdpCheck {
-    /// The hosts that have answered an echo request. Silence of one of them is a failure.
+    /// The hosts that have responded to a ping. If one of them stops responding, its check fails.
     echoing: Arc<Mutex<BTreeSet<IpAddr>>>,
 }
 
@@ -29,7 +30,7 @@ impl UdpCheck {
     /// Sends an empty datagram and an echo request.
     pub(super) async fn run(&self, address: SocketAddr, limit: Duration) -> Plain {
         let socket = simple::socket(address).await?;
-        // Without this option a UDP socket is not told that its host is unreachable.
+        // Without this option, a UDP socket does not receive "host unreachable" errors.
         let set = match address {
             SocketAddr::V4(_) => setsockopt(&socket, Ipv4RecvErr, &true),
             SocketAddr::V6(_) => setsockopt(&socket, Ipv6RecvErr, &true),

@@ -1,23 +1,24 @@
-//! Which of the two balancers does what is asked: the kernel's own one (IPVS), or rules for nftables.
+//! Selects the load balancer for a director: IPVS or nftables.
 
 use std::net::IpAddr;
 
 use super::{Backend, Forward, Scheduler, Settings, VirtualAddress};
 
-/// What carries the packets.
+/// The kernel mechanism that forwards packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Balancer {
-    /// The kernel's own balancer.
+    /// The kernel's IP Virtual Server.
     Ipvs,
-    /// Rules for nftables.
+    /// A set of nftables rules.
     Nftables,
 }
 
 impl Settings {
-    /// Returns the balancer for these settings on a kernel with or without IPVS.
+    /// Selects the balancer for these settings, on a kernel with or without IPVS.
     ///
     /// # Errors
-    /// None can do what is asked; the text says what to ask instead.
+    /// Returns an error that suggests an alternative if no available balancer supports the
+    /// settings.
     pub fn balancer(&self, has_ipvs: bool) -> Result<Balancer, String> {
         if self.is_unchanged() {
             self.keeps_ports(|_| true)?;
@@ -46,12 +47,12 @@ impl Settings {
         }
     }
 
-    /// Tells whether servers get packets as clients sent them.
+    /// Returns `true` if packets are forwarded without address translation.
     fn is_unchanged(&self) -> bool {
         matches!(self.forward, Forward::Direct | Forward::Tunnel)
     }
 
-    /// Names something that rules for nftables cannot do.
+    /// Returns a description of the first setting that nftables cannot implement.
     fn needs_ipvs(&self) -> Option<String> {
         let is_known = matches!(
             self.scheduler,
@@ -76,7 +77,7 @@ impl Settings {
         }
     }
 
-    /// Refuses what IPVS cannot do.
+    /// Returns `Balancer::Ipvs`, or an error if IPVS does not support the settings.
     fn with_ipvs(&self) -> Result<Balancer, String> {
         if let Some(IpAddr::V6(mask)) = self.granularity
             && mask.to_bits().leading_ones() != mask.to_bits().count_ones()
@@ -87,7 +88,8 @@ impl Settings {
         Ok(Balancer::Ipvs)
     }
 
-    /// Refuses other ports for servers that get packets unchanged.
+    /// Returns an error if a server that receives untranslated packets has a different port than
+    /// the virtual address.
     fn keeps_ports(&self, is_unchanged: impl Fn(IpAddr) -> bool) -> Result<(), String> {
         for address in &self.virtuals {
             let VirtualAddress::Socket(address) = address else { continue };
@@ -109,8 +111,8 @@ impl Settings {
         Ok(())
     }
 
-    /// Returns how packets reach a server by IPVS. One on the director itself takes them as they are: the kernel
-    /// translates no address of other hosts into one of the loopback interface.
+    /// Returns the IPVS forwarding method for a server. A server on a loopback address gets direct
+    /// routing, because the kernel does not translate external traffic to a loopback address.
     pub(super) fn forward_to(&self, ip: IpAddr) -> Forward {
         if ip.is_loopback() { Forward::Direct } else { self.forward }
     }

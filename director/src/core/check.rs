@@ -1,36 +1,37 @@
-//! What is asked of a real server to know that it is well.
+//! The definitions of health checks for real servers.
 
 use std::fmt;
 use std::net::IpAddr;
 
 use super::{DnsQuery, Page, Program, Protocol, Status};
 
-/// A kind of check.
+/// A kind of health check.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Check {
-    /// It takes a connection.
+    /// The server must accept a TCP connection.
     Tcp,
-    /// It serves each of these pages.
+    /// The server must serve each of these pages.
     Http(Vec<Page>),
-    /// It greets as a mail server.
+    /// The server must send an SMTP greeting and accept `EHLO`.
     Smtp,
-    /// It knows this name.
+    /// The server must respond to this DNS query without an error.
     Dns(DnsQuery),
-    /// It does not refuse a datagram.
+    /// The server must not refuse a UDP datagram.
     Udp,
-    /// It answers an echo request.
+    /// The server must reply to an ICMP echo request.
     Ping,
-    /// This program succeeds.
+    /// This program must exit successfully.
     Command(Box<Program>),
-    /// It is not checked, and always counts as well.
+    /// The server is not checked and always counts as healthy.
     Unchecked,
 }
 
 impl Check {
-    /// Reads a check as it is written in a parameter.
+    /// Parses the value of a `check` parameter.
     ///
     /// # Errors
-    /// It is none; the text lists them.
+    /// Returns an error if the text is not a valid check. For an unknown kind, the message lists
+    /// the valid ones.
     pub fn parse(text: &str) -> Result<Self, String> {
         let (kind, rest) = text.split_once(':').unwrap_or((text, ""));
         Ok(match kind {
@@ -53,7 +54,7 @@ impl Check {
         })
     }
 
-    /// Returns the check of a server for which none was chosen.
+    /// Returns the default check for a protocol and port.
     pub(super) fn usual(protocol: Protocol, port: Option<u16>) -> Self {
         match protocol {
             Protocol::Tcp if port.is_some() => Self::Tcp,
@@ -62,7 +63,7 @@ impl Check {
         }
     }
 
-    /// Tells whether there must be a port.
+    /// Returns `true` if the check requires a port.
     pub(super) fn needs_port(&self) -> bool {
         match self {
             Self::Tcp | Self::Http(_) | Self::Smtp | Self::Dns(_) | Self::Udp => true,
@@ -71,7 +72,7 @@ impl Check {
     }
 }
 
-/// Names a check in messages, without its options.
+/// Formats a check for messages, without its options.
 impl fmt::Display for Check {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -89,29 +90,27 @@ impl fmt::Display for Check {
     }
 }
 
-/// One check of one server. Virtual servers with the same real server share it.
+/// A health check of one real server. Virtual servers that use the same real server share it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Probe {
-    /// The server's address.
     pub ip: IpAddr,
-    /// The port that is asked.
+    /// The port to check.
     pub port: Option<u16>,
-    /// What is asked.
     pub check: Check,
-    /// The name of the site that is asked for.
+    /// The virtual host name for HTTP requests.
     pub host: Option<String>,
-    /// What the answer must contain, as a regular expression.
+    /// A regular expression that the response must match.
     pub expect: Option<String>,
-    /// The status that an HTTP answer must have.
+    /// The accepted HTTP status codes.
     pub status: Status,
-    /// The MD5 sum that the body of an HTTP answer must have, in lower case.
+    /// The required MD5 sum of the HTTP response body, in lower case.
     pub digest: Option<String>,
-    /// Whether the exit status of a command sets the server's weight.
+    /// `true` if the exit status of a command check sets the server's weight.
     pub is_dynamic: bool,
 }
 
-/// How a check ended: with the weight that the server wants, if the check tells one, or with the reason why the server
-/// is not well.
+/// The result of a health check: the server's dynamic weight, if any, or the reason for the
+/// failure.
 pub type Answer = Result<Option<u32>, String>;
 
 #[cfg(test)]

@@ -15,19 +15,20 @@ const TYPES: [(&str, u16); 9] = [
     ("SRV", 33),
 ];
 
-/// A question to a name server.
+/// The query that a DNS check sends.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct DnsQuery {
     /// The name that is looked up.
     pub name: String,
     /// The number of the record type.
     pub record_type: u16,
-    /// Whether the query goes over TCP instead of UDP.
+    /// `true` if the query uses TCP instead of UDP.
     pub is_tcp: bool,
 }
 
 impl DnsQuery {
-    /// Reads `NAME [type=TYPE] [protocol=tcp]`. An address in place of the name is a reverse lookup.
+    /// Parses `NAME [type=TYPE] [protocol=tcp]`. If `NAME` is an IP address, the query is a reverse
+    /// lookup.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let mut words = text.split_whitespace();
         let name = words.next().unwrap_or_default();
@@ -58,7 +59,7 @@ fn record_type(name: &str) -> Result<u16, String> {
     known.map(|(_, number)| *number).ok_or_else(wrong)
 }
 
-/// Tells whether a text can be sent to a name server: labels of at most 63 bytes.
+/// Returns `true` if `text` is a valid DNS name, with ASCII labels of at most 63 bytes.
 fn is_name(text: &str) -> bool {
     let labels = text.strip_suffix('.').unwrap_or(text);
     text == "."

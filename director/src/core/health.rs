@@ -1,4 +1,4 @@
-//! Which real servers are well: when each is asked, and how many answers it takes to change our mind.
+//! Schedules health checks and derives the state of each real server from their results.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,81 +6,81 @@ use model::Monotonic;
 
 use super::{Answer, Check, Probe};
 
-/// When servers are asked, in milliseconds.
+/// The timing of health checks. All durations are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// From the beginning of a check to that of the next one.
+    /// The time from the start of one check to the start of the next.
     pub interval_ms: u64,
-    /// How long an answer may take.
+    /// The timeout of a check.
     pub timeout_ms: u64,
-    /// How often a server that was well is asked again before it counts as down.
+    /// The number of retries before a healthy server is marked as down.
     pub retries: u32,
-    /// How long to wait before asking again.
+    /// The delay before a retry.
     pub delay_ms: u64,
-    /// How long a server that was down must answer before it gets connections again.
+    /// The time for which a server that was down must pass its checks before it receives
+    /// connections again.
     pub return_ms: u64,
 }
 
-/// What is known of a server.
+/// The health state of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Health {
-    /// It has not answered yet, since it was not asked before.
+    /// The server's first check has not completed yet.
     Unknown,
-    /// It was well under the previous director, and its first check here has not ended.
+    /// The server was healthy under the previous director, and its first check here has not
+    /// completed yet.
     Presumed,
-    /// It is well.
     Up,
-    /// It is not.
     Down,
 }
 
-/// What happened.
+/// An input to the health monitor.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// Time has passed.
     Tick,
-    /// A check has ended.
+    /// A check has completed.
     Checked(Probe, Answer),
 }
 
-/// What the caller must do now.
+/// An action that the caller must perform.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Check this, and tell how it ended.
+    /// Run this check and report the result as `Event::Checked`.
     Check(Probe),
-    /// Tell about this change, and use the new table.
+    /// Report this change and apply the new server table.
     Changed(Change),
 }
 
-/// A server is up again, is down, is down for another reason, or wants another weight.
+/// A change of a server's health, failure reason or dynamic weight.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// Which check found it.
+    /// The check that detected the change.
     pub probe: Probe,
-    /// How it is now.
+    /// `true` if the server is now healthy.
     pub is_up: bool,
-    /// Why.
+    /// The reason for the change.
     pub why: String,
-    /// The time until a server that is down but answers gets clients.
+    /// The time until a recovering server receives connections again.
     pub returns_in_ms: Option<u64>,
 }
 
 #[derive(Clone, Debug)]
 struct Known {
     health: Health,
-    /// The weight that its check has asked for.
+    /// The last dynamic weight that the check reported.
     weight: Option<u32>,
-    /// Checks in a row that a server which is up has failed.
+    /// The number of consecutive failed checks while the server is up.
     failures: u32,
-    /// Since when a server that is down has answered.
+    /// The time since which a server that is down has passed its checks.
     answers_since: Option<Monotonic>,
-    /// The reason for which a server that is down has failed its last check.
+    /// The reason for the last failed check of a server that is down.
     failure: Option<String>,
-    /// When the check began that is under way.
+    /// The start time of the running check.
     began: Option<Monotonic>,
 }
 
-/// Watches all servers of a director.
+/// The health monitor for all servers of a director.
 #[derive(Clone, Debug)]
 pub struct Monitor {
     timing: Timing,
@@ -89,13 +89,14 @@ pub struct Monitor {
 }
 
 impl Monitor {
-    /// Begins to watch; each server is due at once.
+    /// Creates a monitor with no servers.
     pub fn new(timing: Timing) -> Self {
         Self { timing, known: BTreeMap::new(), due: BTreeSet::new() }
     }
 
-    /// Takes other checks and times; what is known of servers that stay is kept. A server that was well remains so
-    /// until another kind of check says otherwise, so that its connections go on.
+    /// Replaces the checks and their timing, and keeps the state of unchanged checks. If a healthy
+    /// server gets a different check, it stays healthy until that check fails, so that its
+    /// connections survive.
     pub fn watch(&mut self, now: Monotonic, timing: Timing, probes: BTreeSet<Probe>) {
         self.timing = timing;
         let place = |probe: &Probe| (probe.ip, probe.port);
@@ -119,7 +120,7 @@ impl Monitor {
         }
     }
 
-    /// Takes over the previous director's result for a server that was not checked here yet.
+    /// Adopts the previous director's result for a server that has not been checked here yet.
     pub fn inherit(&mut self, probe: &Probe, was_up: bool) {
         if let Some(known) = self.known.get_mut(probe)
             && matches!(known.health, Health::Unknown | Health::Presumed)
@@ -128,7 +129,7 @@ impl Monitor {
         }
     }
 
-    /// Returns what is known of a server.
+    /// Returns the health state of a server.
     pub fn health(&self, probe: &Probe) -> Health {
         match self.known.get(probe) {
             Some(known) => known.health,
@@ -137,17 +138,17 @@ impl Monitor {
         }
     }
 
-    /// Returns the weight that the check of a server has asked for.
+    /// Returns the last dynamic weight that a server's check reported.
     pub fn weight(&self, probe: &Probe) -> Option<u32> {
         self.known.get(probe).and_then(|known| known.weight)
     }
 
-    /// Returns when the next check is due.
+    /// Returns the time at which the next check is due.
     pub fn next(&self) -> Option<Monotonic> {
         self.due.first().map(|(time, _)| *time)
     }
 
-    /// Advances by one event and appends what the caller must now do.
+    /// Handles one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Monotonic, event: Event, out: &mut Vec<Effect>) {
         match event {
             Event::Tick => {
@@ -161,7 +162,7 @@ impl Monitor {
             }
             Event::Checked(probe, result) => {
                 let timing = self.timing;
-                // a server that is no longer watched, or one whose check was taken over
+                // Ignore the result if the server was removed or no check of it is running.
                 let Some(known) = self.known.get_mut(&probe) else { return };
                 let Some(began) = known.began.take() else { return };
                 let (change, next) = match result {
@@ -212,7 +213,7 @@ impl Known {
         }
     }
 
-    /// Returns the change, and when to ask again.
+    /// Records a failed check. Returns the state change, if any, and the time of the next check.
     fn failed(
         &mut self,
         why: String,
@@ -258,7 +259,8 @@ mod tests {
         }
     }
 
-    /// A server that gives these answers; returns when it was asked, and each change.
+    /// Feeds a sequence of check results to a monitor. Returns the times of the checks and the
+    /// state changes.
     fn told(answers: &[bool]) -> (Vec<u64>, Vec<(u64, bool)>) {
         let mut monitor = Monitor::new(TIMING);
         monitor.watch(Monotonic(0), TIMING, BTreeSet::from([probe(1)]));
@@ -297,7 +299,7 @@ mod tests {
     fn a_server_that_is_down_at_first_is_down_at_once_and_returns_slowly() {
         let (asked, changes) = told(&[false, true, false, true, true, true]);
         assert_eq!(asked, [0, 1000, 2000, 3000, 4000, 5000]);
-        // The reason changes whenever it begins or ceases to answer.
+        // The reason changes whenever the server starts or stops responding.
         let reasons = [(1000, false), (2000, false), (3000, false)];
         assert_eq!(changes, [&[(0, false)], &reasons[..], &[(5000, true)]].concat());
     }
@@ -311,7 +313,8 @@ mod tests {
         monitor.inherit(&probe(1), true);
         monitor.inherit(&probe(2), false);
         assert_eq!(monitor.health(&probe(1)), Health::Presumed);
-        // No retries: the server may have been lost together with the previous director.
+        // There are no retries, because the server may have been lost together with the previous
+        // director.
         monitor.handle(Monotonic(1), Event::Checked(probe(1), Err("gone".into())), &mut out);
         assert_eq!(monitor.health(&probe(1)), Health::Down);
         monitor.handle(Monotonic(1), Event::Checked(probe(2), Ok(None)), &mut out);

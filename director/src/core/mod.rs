@@ -1,4 +1,5 @@
-//! The decisions of a director: what its parameters mean, which real servers are well, and who gets connections.
+//! The director's logic without I/O: parsing parameters, tracking server health and distributing
+//! connections.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 

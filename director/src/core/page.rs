@@ -4,29 +4,30 @@ use std::fmt;
 
 use super::words::quoted_words;
 
-/// One request of an HTTP check. An option that it does not have comes from the director.
+/// One request of an HTTP check. Unset options default to the director's settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Page {
     /// The path with its leading slash.
     pub path: String,
-    /// Whether the connection is encrypted.
+    /// `true` if the request uses HTTPS.
     pub tls: bool,
-    /// The name of the site.
+    /// The virtual host name.
     pub host: Option<String>,
     /// The accepted status codes.
     pub status: Option<Status>,
     /// The MD5 sum of the body, in lower case.
     pub digest: Option<String>,
-    /// A regular expression that the body must contain.
+    /// A regular expression that the body must match.
     pub expect: Option<String>,
-    /// Whether redirects are followed. The requirements then apply to the last response.
+    /// `true` if redirects are followed. The requirements then apply to the last response.
     pub follows: bool,
 }
 
 impl Page {
-    /// Reads pages, each with its options behind it: `http:/a status=200 http:/b expect='all well'`.
+    /// Parses a list of pages, each followed by its options:
+    /// `http:/a status=200 http:/b expect='all well'`.
     pub(super) fn parse_list(text: &str) -> Result<Vec<Self>, String> {
-        // The quotes in a single path are part of it.
+        // In a single path without options, quotes are literal characters.
         let is_list = text.contains(char::is_whitespace);
         let words = if is_list { quoted_words(text)? } else { vec![text.to_owned()] };
         let mut pages: Vec<Self> = Vec::new();
@@ -77,14 +78,14 @@ impl fmt::Display for Page {
     }
 }
 
-/// Reads the value of `digest=`.
+/// Parses the value of `digest=`.
 pub(super) fn digest(text: &str) -> Result<String, String> {
     let is_sum = text.len() == 32 && text.bytes().all(|b| b.is_ascii_hexdigit());
     let wrong = || format!("`{text}` is no MD5 sum: 32 digits from 0 to f");
     is_sum.then(|| text.to_ascii_lowercase()).ok_or_else(wrong)
 }
 
-/// Reads the value of `expect=`.
+/// Validates the value of `expect=`.
 pub(super) fn pattern(text: &str) -> Result<String, String> {
     match regex::bytes::Regex::new(text) {
         Ok(_) => Ok(text.to_owned()),
@@ -92,7 +93,7 @@ pub(super) fn pattern(text: &str) -> Result<String, String> {
     }
 }
 
-/// Reads the value of `virtualhost=`.
+/// Validates the value of `virtualhost=`.
 pub(super) fn site(text: &str) -> Result<String, String> {
     let is_clean = text.bytes().all(|b| b.is_ascii_graphic());
     is_clean.then(|| text.to_owned()).ok_or_else(|| format!("`{text}` is no host name"))
@@ -101,16 +102,16 @@ pub(super) fn site(text: &str) -> Result<String, String> {
 /// The status that an HTTP response must have.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Status {
-    /// One from 200 to 399.
+    /// Any code from 200 to 399.
     Good,
-    /// Any: that the server answers is enough.
+    /// Any code.
     Any,
-    /// One in these ranges, each with its first and last code.
+    /// Any code in one of these inclusive ranges.
     Within(Vec<(u16, u16)>),
 }
 
 impl Status {
-    /// Reads `any`, or codes and ranges such as `200-299,401`.
+    /// Parses `any`, or codes and ranges such as `200-299,401`.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         if text == "any" {
             return Ok(Self::Any);
@@ -124,10 +125,7 @@ impl Status {
         ranges.collect::<Option<_>>().map(Self::Within).ok_or_else(wrong)
     }
 
-    /// Checks the status of a response.
-    ///
-    /// # Errors
-    /// The status is not accepted.
+    /// Returns an error if the status code is not accepted.
     pub fn check(&self, code: u16) -> Result<(), String> {
         match self {
             Self::Good if !(200..400).contains(&code) => Err(format!("its answer is {code}")),

@@ -1,4 +1,5 @@
-//! An administrator's program: a line for the shell, or a list of words that runs without one.
+//! A user-defined program: either a shell command line, or an argument list that runs without a
+//! shell.
 
 use std::net::IpAddr;
 
@@ -9,9 +10,9 @@ use super::words::quoted_words;
 pub struct Program {
     /// The file to execute, and its arguments.
     pub words: Vec<String>,
-    /// User names separated by commas. The first one that exists runs the program.
+    /// A comma-separated list of user names. The program runs as the first user that exists.
     pub user: Option<String>,
-    /// The group, if it is not the user's own.
+    /// The group to run as, if not the user's primary group.
     pub group: Option<String>,
     is_shell: bool,
 }
@@ -22,7 +23,8 @@ impl Program {
         Self { words, user: None, group: None, is_shell: true }
     }
 
-    /// Reads `exec:[user=USER] [group=GROUP] PROGRAM [ARGUMENT...]`. Any other text is a line for the shell.
+    /// Parses `exec:[user=USER] [group=GROUP] PROGRAM [ARGUMENT...]`. Any other text is a shell
+    /// command line.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let Some(rest) = text.strip_prefix("exec:") else { return Ok(Self::shell(text)) };
         let mut program = Self { words: Vec::new(), user: None, group: None, is_shell: false };
@@ -39,7 +41,7 @@ impl Program {
         Ok(program)
     }
 
-    /// Returns a name for messages: the shell line, or the file.
+    /// Returns the shell command line or the executable, for use in messages.
     pub fn name(&self) -> &str {
         let word = if self.is_shell { self.words.last() } else { self.words.first() };
         word.map_or("", String::as_str)

@@ -1,15 +1,15 @@
-//! What passes between a director and a real server in a second.
+//! The traffic rates between a director and a real server.
 
 use std::ops::AddAssign;
 
 use serde::{Deserialize, Serialize};
 
-/// The average of the last few seconds.
+/// Traffic rates, averaged over the last few seconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rates {
-    /// New connections a second.
+    /// New connections per second.
     pub connections: u64,
-    /// Bytes a second, in both directions; answers count where they pass the director.
+    /// Bytes per second in both directions. Responses count only if they pass through the director.
     pub bytes: u64,
 }
 

@@ -1,4 +1,4 @@
-//! The tables of the kernel's own balancer (IPVS): what they are to contain, and the steps from what they contain.
+//! Computes the desired IPVS tables, and the steps that turn the current tables into them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
@@ -7,22 +7,21 @@ use serde::{Deserialize, Serialize};
 
 use super::{Forward, Place, Pool, Protocol, Scheduler, Settings, Table, VirtualAddress};
 
-/// By what the kernel knows a virtual server.
+/// The key by which IPVS identifies a virtual server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum ServiceKey {
-    /// A protocol's number, an address and a port.
+    /// An IP protocol number and a socket address.
     Address(u16, SocketAddr),
-    /// Packets of IPv4 or IPv6 with this mark.
+    /// A firewall mark for one address family.
     Mark {
-        /// The mark.
         mark: u32,
-        /// Whether they are of IPv4.
+        /// `true` for IPv4, `false` for IPv6.
         is_ipv4: bool,
     },
 }
 
 impl ServiceKey {
-    /// Tells whether its packets are of IPv4.
+    /// Returns `true` if the virtual server uses IPv4.
     pub fn is_ipv4(&self) -> bool {
         match self {
             Self::Address(_, address) => address.is_ipv4(),
@@ -31,52 +30,50 @@ impl ServiceKey {
     }
 }
 
-/// How a virtual server hands out connections.
+/// The scheduling options of an IPVS virtual server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
     /// The scheduler's name.
     pub scheduler: String,
-    /// [`Options::PERSISTENT`] and others.
+    /// A bit set of flags such as [`Options::PERSISTENT`].
     pub flags: u32,
-    /// How long a client stays with its server.
+    /// The time for which a client stays with the same server, in seconds.
     pub persistence_s: u32,
-    /// Which clients count as one: a netmask of IPv4, or the length of a prefix of IPv6.
+    /// The persistence granularity: an IPv4 netmask or an IPv6 prefix length.
     pub netmask: u32,
 }
 
 impl Options {
-    /// Clients stay with their servers.
+    /// The flag that keeps each client on the same server.
     pub const PERSISTENT: u32 = 1;
-    /// Each datagram is scheduled on its own.
+    /// The flag that schedules each datagram separately.
     pub const ONE_PACKET: u32 = 4;
-    /// Clients of a server with weight 0 go to others, with `sh` and `mh`.
+    /// The flag that makes the `sh` and `mh` schedulers skip servers with weight 0.
     pub const FALLBACK: u32 = 8;
 }
 
-/// A real server of a virtual one.
+/// A real server of an IPVS virtual server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Target {
-    /// How packets reach it.
+    /// The forwarding method.
     pub forward: Forward,
-    /// Its share.
     pub weight: u32,
-    /// How many connections it may have; 0 = any number.
+    /// The maximum number of connections, or 0 for no limit.
     pub max: u32,
 }
 
-/// A virtual server.
+/// An IPVS virtual server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Service {
-    /// How it hands out connections.
     pub options: Options,
-    /// To whom. Without a port a connection keeps its own.
+    /// The real servers. If a server has no port, connections keep their destination port.
     pub targets: BTreeMap<Place, Target>,
 }
 
 /// All virtual servers of a director.
 pub type Services = BTreeMap<ServiceKey, Service>;
 
-/// One change of the kernel's tables.
+/// One change to the IPVS tables.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the names say it")]
 pub enum Step {
@@ -88,7 +85,7 @@ pub enum Step {
     RemoveTarget(ServiceKey, Place),
 }
 
-/// Returns the number of a protocol.
+/// Returns the IP protocol number.
 pub fn protocol_number(protocol: Protocol) -> u8 {
     match protocol {
         Protocol::Tcp => 6,
@@ -98,7 +95,7 @@ pub fn protocol_number(protocol: Protocol) -> u8 {
 }
 
 impl Settings {
-    /// Returns what the kernel's own balancer is to contain.
+    /// Returns the desired IPVS services for a server table.
     pub fn services(&self, table: &Table) -> Services {
         let mut services = Services::new();
         for (address, pool) in table {
@@ -151,7 +148,8 @@ impl Settings {
     }
 
     fn targets(&self, pool: &Pool, is_ipv4: bool) -> BTreeMap<Place, Target> {
-        // by destination all connections to one address belong to one server, whatever its weight is
+        // Destination hashing maps each address to one server regardless of weight, so servers with
+        // weight 0 must be left out.
         let needs_weight = self.scheduler == Scheduler::DestinationHash;
         let servers = pool.servers.iter().filter(|(place, weight)| {
             place.ip.is_ipv4() == is_ipv4 && (**weight > 0 || !needs_weight)
@@ -170,7 +168,8 @@ impl Settings {
     }
 }
 
-/// Returns the steps from one content of the tables to another. What is equal is not touched.
+/// Returns the steps that turn the current IPVS services into `wanted`. Unchanged entries produce
+/// no step.
 pub fn steps(now: &Services, wanted: &Services) -> Vec<Step> {
     let mut steps = Vec::new();
     let nothing = BTreeMap::new();
@@ -184,7 +183,8 @@ pub fn steps(now: &Services, wanted: &Services) -> Vec<Step> {
             Some(_) => {}
         }
         let former = former.map_or(&nothing, |service| &service.targets);
-        // new servers come before the old ones go, so that somebody is always there
+        // New servers are added before old ones are removed, so that the service always has a
+        // server.
         for (place, target) in &service.targets {
             match former.get(place) {
                 None => steps.push(Step::AddTarget(*key, *place, *target)),

@@ -1,4 +1,4 @@
-//! What the parameters of a director mean.
+//! Parses and validates the parameters of a director.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -8,7 +8,7 @@ use super::health::Timing;
 use super::words::{host, milliseconds, socket, split};
 use super::{Check, Probe, Program, Status, page};
 
-/// The parameters of a director, which are the options of `pcs director create`, too.
+/// The parameter names of a director. They are also the options of `pcs director create`.
 pub const NAMES: [&str; 26] = [
     "virtual",
     "server",
@@ -38,7 +38,7 @@ pub const NAMES: [&str; 26] = [
     "backend",
 ];
 
-/// Makes an enum whose values are words of a parameter.
+/// Defines an enum for a parameter's keywords, with `parse` and `Display`.
 macro_rules! words {
     ($(#[$doc:meta])* $name:ident, $parameter:literal: $($(#[$about:meta])* $value:ident = $word:literal,)*) => {
         $(#[$doc])*
@@ -63,23 +63,23 @@ macro_rules! words {
 }
 
 words! {
-    /// How a server is chosen for a new connection.
+    /// The algorithm that selects a server for a new connection.
     Scheduler, "scheduler":
-    /// In turn.
+    /// Round robin.
     RoundRobin = "rr",
-    /// In turn, as often as its weight says.
+    /// Weighted round robin.
     Weighted = "wrr",
-    /// The one with the fewest connections.
+    /// Least connections.
     LeastConnections = "lc",
-    /// The one with the fewest connections for its weight.
+    /// Weighted least connections.
     WeightedLeastConnections = "wlc",
-    /// By the client's address.
+    /// Source address hashing.
     SourceHash = "sh",
-    /// By the destination's address.
+    /// Destination address hashing.
     DestinationHash = "dh",
     /// Locality-based least connections.
     Locality = "lblc",
-    /// The same with replication.
+    /// Locality-based least connections with replication.
     LocalityReplicated = "lblcr",
     /// Shortest expected delay.
     ShortestDelay = "sed",
@@ -90,46 +90,43 @@ words! {
 }
 
 words! {
-    /// How packets reach the real servers.
+    /// The method of forwarding packets to the real servers.
     Forward, "forward":
-    /// With another destination; the answers must come back through the director.
+    /// Destination NAT. Responses must return through the director.
     Nat = "nat",
-    /// With another destination and the director's address as source.
+    /// Destination NAT, with the director's address as the source.
     FullNat = "fullnat",
-    /// As they are, on the same network.
+    /// Direct routing: packets are forwarded unchanged on the same network.
     Direct = "dr",
-    /// As they are, in an IP tunnel.
+    /// Packets are forwarded unchanged through an IP tunnel.
     Tunnel = "tun",
 }
 
 words! {
-    /// The protocol above IP.
+    /// The transport protocol.
     Protocol, "protocol":
-    /// Connections.
     Tcp = "tcp",
-    /// Datagrams.
     Udp = "udp",
-    /// Associations.
     Sctp = "sctp",
 }
 
 words! {
-    /// What carries the packets.
+    /// The configured choice of load balancer.
     Backend, "backend":
-    /// What this kernel has.
+    /// IPVS if it is available and supports the settings, otherwise nftables.
     Auto = "auto",
-    /// The kernel's own balancer.
+    /// The kernel's IP Virtual Server.
     Ipvs = "ipvs",
-    /// Rules for address translation.
+    /// A set of nftables rules.
     Nftables = "nftables",
 }
 
-/// Where clients connect to.
+/// The address of a virtual server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum VirtualAddress {
     /// An address with a port.
     Socket(SocketAddr),
-    /// Packets that a firewall has marked so.
+    /// A firewall mark that selects the packets.
     Mark(u32),
 }
 
@@ -145,24 +142,23 @@ impl fmt::Display for VirtualAddress {
 /// A real server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Server {
-    /// Its address.
     pub ip: IpAddr,
-    /// Its port, where it is not that of the virtual server.
+    /// The server's port, or `None` to use the virtual server's port.
     pub port: Option<u16>,
-    /// Its share of the connections.
+    /// The server's relative share of the connections.
     pub weight: u32,
-    /// How many connections it may have.
+    /// The maximum number of connections.
     pub max: Option<u32>,
-    /// Its own check.
+    /// A check that overrides the director's check for this server.
     pub check: Option<Check>,
-    /// The port that is checked, where it is not that of the server.
+    /// The port to check, or `None` to use the server's port.
     pub check_port: Option<u16>,
-    /// Whether an administrator keeps new connections away from it.
+    /// `true` if an administrator has drained the server, so that it gets no new connections.
     pub is_drained: bool,
 }
 
 impl Server {
-    /// Returns the name that people call it by.
+    /// Returns the server's address, with the port if it has one.
     pub fn name(&self) -> String {
         match self.port {
             None => self.ip.to_string(),
@@ -171,7 +167,7 @@ impl Server {
     }
 }
 
-/// All that is configured of a director.
+/// The complete configuration of a director.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "each has the name of a parameter; docs/balancer.md describes them")]
 pub struct Settings {
@@ -198,10 +194,11 @@ pub struct Settings {
     pub backend: Backend,
 }
 
-/// Limits the work and the rules of one director.
+/// The maximum number of servers, which bounds a director's work and rule count.
 const SERVERS_MAX: usize = 4096;
 
-/// Bounds the sum of weights, which is the size of a table in the kernel.
+/// The maximum weight of a server. It bounds the sum of weights, which is the size of a kernel
+/// table.
 const WEIGHT_MAX: u32 = 65_535;
 
 struct Parameters<'a>(&'a BTreeMap<String, String>);
@@ -237,10 +234,10 @@ fn number<T: std::str::FromStr>(text: &str) -> Result<T, String> {
 }
 
 impl Settings {
-    /// Reads parameters.
+    /// Parses the parameters of a director.
     ///
     /// # Errors
-    /// One is wrong or missing; the text names it.
+    /// Returns an error that names the invalid or missing parameter.
     pub fn parse(parameters: &BTreeMap<String, String>) -> Result<Self, String> {
         let from = Parameters(parameters);
         let virtuals = split(from.text("virtual").unwrap_or_default());
@@ -290,7 +287,7 @@ impl Settings {
         Ok(settings)
     }
 
-    /// Checks what is wrong only together with something else.
+    /// Validates the constraints between parameters.
     fn check(&self) -> Result<(), String> {
         if self.virtuals.is_empty() {
             return Err("virtual: there must be an address like 10.0.0.100:80".to_owned());
@@ -345,10 +342,10 @@ impl Settings {
         Ok(())
     }
 
-    /// Refuses what these parameters have to no use. A director that has it works all the same.
+    /// Rejects parameter values that are harmless at run time but have no useful effect.
     ///
     /// # Errors
-    /// The text names the parameter.
+    /// Returns an error that names the parameter.
     pub fn check_use(&self, parameters: &BTreeMap<String, String>) -> Result<(), String> {
         for name in ["interval", "timeout"] {
             if Parameters(parameters).time(name, 1)? == 0 {
@@ -366,7 +363,7 @@ impl Settings {
         }
     }
 
-    /// Returns the check of a server for a virtual one.
+    /// Returns the health check of `server` when it serves the virtual address `address`.
     pub fn probe(&self, address: &VirtualAddress, server: &Server) -> Probe {
         let port = server.port.or(match address {
             VirtualAddress::Socket(address) => Some(address.port()),
@@ -389,7 +386,8 @@ impl Settings {
     }
 }
 
-/// Tells whether a server can serve an address: both are IPv4 or both IPv6. A mark can be on either.
+/// Returns `true` if a server has the same address family as a virtual address. A firewall mark
+/// matches both families.
 pub(super) fn is_for(address: &VirtualAddress, server: &Server) -> bool {
     match address {
         VirtualAddress::Socket(address) => address.is_ipv4() == server.ip.is_ipv4(),
@@ -407,7 +405,8 @@ fn virtual_address(word: &str) -> Result<VirtualAddress, String> {
     }
 }
 
-/// Reads `10.0.0.12,port=8080,weight=2,check=…`. A check may have commas, so it goes to the end.
+/// Parses `10.0.0.12,port=8080,weight=2,check=…`. The check must come last because it may contain
+/// commas.
 fn server(word: &str, drained: &[String]) -> Result<Server, String> {
     let (word, check) = match word.split_once(",check=") {
         Some((word, check)) => (word, Some(Check::parse(check)?)),

@@ -1,13 +1,14 @@
-//! In which order servers get new connections.
+//! Computes the order in which servers receive new connections.
 
 use std::collections::BTreeMap;
 
 use super::Place;
 
-/// Bounds the table of turns in the kernel; larger sums of weights are scaled down.
+/// The size limit of the round-robin table in the kernel. Larger sums of weights are scaled down.
 const TURNS_MAX: u64 = 1024;
 
-/// Returns whose turn it is, one after the other: each server as often as its weight says, and its turns apart.
+/// Returns a weighted round-robin sequence. Each server appears in proportion to its weight, evenly
+/// spread over the sequence.
 pub fn turns(servers: &BTreeMap<Place, u32>) -> Vec<Place> {
     let divisor = servers.values().fold(0, |divisor, weight| common(divisor, *weight)).max(1);
     let reduced = servers.iter().map(|(place, weight)| (*place, u64::from(weight / divisor)));
@@ -16,7 +17,7 @@ pub fn turns(servers: &BTreeMap<Place, u32>) -> Vec<Place> {
     let mut turns = Vec::new();
     for (place, weight) in reduced {
         let count = if total > TURNS_MAX { (weight * TURNS_MAX / total).max(1) } else { weight };
-        // the middle of each of its equal parts of the round
+        // Divide the round into `count` equal parts and place one turn in the middle of each.
         turns.extend((0..count).map(|turn| ((2 * turn + 1) * TURNS_MAX * 64 / count, place)));
     }
     turns.sort_unstable();
@@ -27,8 +28,9 @@ fn common(a: u32, b: u32) -> u32 {
     if b == 0 { a } else { common(b, a % b) }
 }
 
-/// Returns how many of the next connections each server gets, so that connections come to be in proportion to
-/// weights. `coming` is how many are expected before they are counted again.
+/// Returns each server's share of the next connections, chosen to make the open connections
+/// proportional to the weights. `coming` is the number of connections expected before the next
+/// count.
 pub fn least(
     servers: &BTreeMap<Place, u32>,
     connections: &BTreeMap<Place, u64>,
@@ -38,15 +40,15 @@ pub fn least(
     let live = servers.iter().filter(|(_, weight)| **weight > 0);
     let mut live: Vec<(Place, u64, u64)> =
         live.map(|(place, weight)| (*place, u64::from(*weight), open(place))).collect();
-    // the least loaded first: `a.2 / a.1 < b.2 / b.1` without fractions
+    // Sort by ascending load. This compares `a.2 / a.1` with `b.2 / b.1` without division.
     live.sort_by(|a, b| {
         (u128::from(a.2) * u128::from(b.1)).cmp(&(u128::from(b.2) * u128::from(a.1)))
     });
-    // fill up the first ones to one level until what comes is used up
+    // Raise the least loaded servers to a common load until the expected connections are used up.
     let (mut weights, mut total) = (0, coming.max(1));
     let mut count = 0;
     for (_, weight, open) in &live {
-        // would this server be below the level that the others reach without it?
+        // Stop if this server is already at the load that the others would reach without it.
         if weights > 0
             && u128::from(*open) * u128::from(weights) >= u128::from(total) * u128::from(*weight)
         {

@@ -1,4 +1,4 @@
-//! Who gets connections: the servers of each virtual one with their weights.
+//! Computes the active real servers and their weights for each virtual server.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -6,31 +6,31 @@ use std::net::{IpAddr, SocketAddr};
 use super::settings::is_for;
 use super::{Health, Monitor, Scheduler, Settings, VirtualAddress};
 
-/// Where a connection can go. Without a port it keeps its own.
+/// The address of a real server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Place {
-    /// The server's address.
     pub ip: IpAddr,
-    /// Its port.
+    /// The server's port, or `None` to keep the connection's destination port.
     pub port: Option<u16>,
 }
 
-/// The servers of one virtual server. One with weight 0 gets no new clients.
+/// The real servers of one virtual server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Pool {
-    /// Each server that may have connections.
+    /// The weight of each server that may have connections. A server with weight 0 gets no new
+    /// clients.
     pub servers: BTreeMap<Place, u32>,
-    /// Whether the weights of the servers that are well reach the quorum.
+    /// `true` if the total weight of the healthy servers reaches the quorum.
     pub has_quorum: bool,
-    /// Whether a server still waits for the result of its first check.
+    /// `true` if the first check of at least one server has not completed yet.
     pub has_unknown: bool,
 }
 
-/// All virtual servers of a director.
+/// The server pool of each virtual server of a director.
 pub type Table = BTreeMap<VirtualAddress, Pool>;
 
 impl Settings {
-    /// Returns what the kernel is to do, as far as the state of the servers is known.
+    /// Returns the server pools that result from the current health of the servers.
     pub fn table(&self, monitor: &Monitor) -> Table {
         self.virtuals.iter().map(|address| (*address, self.pool(address, monitor))).collect()
     }
@@ -62,7 +62,8 @@ impl Settings {
                 presumed.extend((health == Health::Presumed).then_some(place));
             }
         }
-        // A server may have been lost together with the previous director, so new clients go to one that has answered.
+        // A server may have been lost together with the previous director, so new clients go only
+        // to servers that have passed a check here.
         if has_confirmed && !self.binds_clients() {
             servers.extend(presumed.into_iter().map(|place| (place, 0)));
         }
@@ -76,7 +77,8 @@ impl Settings {
         Pool { servers, has_quorum, has_unknown }
     }
 
-    /// Tells whether a client stays with one server, so that a short change of the weights has a lasting effect.
+    /// Returns `true` if each client sticks to one server, in which case even a brief change of
+    /// weights has a lasting effect.
     fn binds_clients(&self) -> bool {
         self.persistence_s.is_some()
             || matches!(
@@ -99,7 +101,8 @@ mod tests {
     use super::super::{Event, Probe};
     use super::*;
 
-    /// Returns the servers' last numbers and weights when those named are down.
+    /// Returns the last address octet and the weight of each server when the servers in `down` have
+    /// failed.
     fn weights(options: &[(&str, &str)], down: &[u8]) -> Vec<(u8, u32)> {
         let all = [("virtual", "10.0.0.100:80"), ("server", "10.0.0.1 10.0.0.2,weight=3 10.0.0.3")];
         let pairs = all.iter().chain(options);
@@ -144,7 +147,7 @@ mod tests {
         for (probe, was_up) in probes.iter().zip([true, true, false]) {
             monitor.inherit(probe, was_up);
         }
-        // Clients never go to `checkport`.
+        // Clients are never sent to `checkport`.
         let at = |last: u8| Place { ip: [10, 0, 0, last].into(), port: Some(80) };
         assert_eq!(settings.table(&monitor)[address].servers, [(at(1), 1), (at(2), 1)].into());
         monitor.handle(Monotonic(1), Event::Checked(probes[0].clone(), Ok(None)), &mut Vec::new());
@@ -171,7 +174,7 @@ mod tests {
         assert_eq!(weights(&[sorry], &[1, 2, 3]), [(9, 1)]);
         assert_eq!(weights(&[sorry, ("quorum", "3")], &[2]), [(1, 0), (3, 0), (9, 1)]);
         assert_eq!(weights(&[sorry, ("quorum", "3")], &[1]), [(2, 3), (3, 1)]);
-        // without one, those that are left do what they can
+        // Without a sorry server, the remaining servers keep serving below the quorum.
         assert_eq!(weights(&[("quorum", "3")], &[2]), [(1, 1), (3, 1)]);
     }
 }

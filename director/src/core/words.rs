@@ -1,8 +1,8 @@
-//! Texts of parameters taken apart: lists whose words may have blanks in them, times, addresses with ports.
+//! Parsers for parameter values: word lists, durations and socket addresses.
 
 use std::net::{IpAddr, SocketAddr};
 
-/// Splits a list at blanks; a blank or backslash behind a backslash belongs to its word.
+/// Splits a list at whitespace. A backslash escapes the next character.
 pub fn split(text: &str) -> Vec<String> {
     let mut words = Vec::new();
     let mut word = String::new();
@@ -19,7 +19,7 @@ pub fn split(text: &str) -> Vec<String> {
     words
 }
 
-/// Writes a word so that [`split`] gives it back whole.
+/// Escapes a word so that [`split`] returns it unchanged.
 pub fn escape(word: &str) -> String {
     let mut text = String::new();
     for letter in word.chars() {
@@ -31,7 +31,8 @@ pub fn escape(word: &str) -> String {
     text
 }
 
-/// Splits a text at blanks outside of single or double quotes. A backslash is an ordinary character.
+/// Splits a text at whitespace outside single or double quotes. A backslash is an ordinary
+/// character.
 pub(super) fn quoted_words(text: &str) -> Result<Vec<String>, String> {
     let mut words = Vec::new();
     let mut word: Option<String> = None;
@@ -51,7 +52,8 @@ pub(super) fn quoted_words(text: &str) -> Result<Vec<String>, String> {
     quote.map_or(Ok(words), |quote| Err(format!("the closing {quote} is missing")))
 }
 
-/// Reads a time in milliseconds: `500ms`, `2s`, `1.5`, `3min`. A bare number means seconds.
+/// Parses a duration such as `500ms`, `2s`, `1.5` or `3min` into milliseconds. A number without a
+/// unit means seconds.
 pub(super) fn milliseconds(text: &str) -> Result<u64, String> {
     let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
     let (number, unit) = text.split_at(end);
@@ -71,7 +73,7 @@ pub(super) fn milliseconds(text: &str) -> Result<u64, String> {
     ms.filter(|_| factor > 0).ok_or_else(wrong)
 }
 
-/// Reads an address with a port: `10.0.0.1:80`, `[fd00::1]:80`.
+/// Parses an address with a port, such as `10.0.0.1:80` or `[fd00::1]:80`.
 pub(super) fn socket(text: &str) -> Result<SocketAddr, String> {
     let address = text.parse().ok().filter(|address: &SocketAddr| address.port() > 0);
     address.ok_or_else(|| match text.parse::<IpAddr>() {
@@ -81,7 +83,7 @@ pub(super) fn socket(text: &str) -> Result<SocketAddr, String> {
     })
 }
 
-/// Reads an address that may have a port.
+/// Parses an address with an optional port.
 pub(super) fn host(text: &str) -> Result<(IpAddr, Option<u16>), String> {
     let plain = text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
     if let Ok(ip) = plain.parse() {

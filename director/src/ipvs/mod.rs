@@ -1,4 +1,4 @@
-//! The kernel's own balancer (IPVS), over generic netlink.
+//! Controls the kernel's IP Virtual Server (IPVS) over generic netlink.
 
 mod netlink;
 mod synchronisation;
@@ -15,7 +15,8 @@ use crate::core::{Place, ServiceKey, Services, Settings, Table, steps};
 use netlink::Connection;
 pub use synchronisation::Synchronisation;
 
-/// Connections to a server that was removed end with their next packet, so that their clients can try again.
+/// The sysctl that ends connections to a removed server at their next packet, so that clients can
+/// reconnect.
 const END_LOST: &str = "/proc/sys/net/ipv4/vs/expire_nodest_conn";
 
 /// The virtual servers of one director in the kernel.
@@ -25,7 +26,7 @@ pub(crate) struct Ipvs {
     made: Services,
 }
 
-/// Tells whether this kernel has the balancer.
+/// Returns `true` if this kernel supports IPVS.
 pub(crate) fn is_available() -> bool {
     matches!(Connection::open(), Ok(Some(_)))
 }
@@ -39,18 +40,19 @@ fn open() -> Result<Connection, String> {
 }
 
 impl Ipvs {
-    /// Makes nothing yet.
+    /// Creates the handle without changing the kernel.
     pub(crate) fn new(id: &str) -> Self {
         Self { id: id.to_owned(), made: Services::new() }
     }
 
-    /// Makes the kernel do as the table says.
+    /// Updates the kernel's virtual servers to match `table`.
     pub(crate) fn apply(&mut self, settings: &Settings, table: &Table) -> Result<(), String> {
         let kernel = open()?;
         fs::write(END_LOST, "1")
             .map_err(|error| format!("cannot write 1 to {END_LOST}: {error}"))?;
         let wanted = settings.services(table);
-        // all that may be there if this process ends before it is done
+        // Record the old and new keys first, so that all of them can be cleaned up if this process
+        // dies midway.
         let mut keys = noted(&self.id);
         keys.extend(self.made.keys().chain(wanted.keys()));
         note(&self.id, &keys)?;
@@ -60,7 +62,7 @@ impl Ipvs {
         Ok(())
     }
 
-    /// Tells whether the kernel still has what was made.
+    /// Returns `true` if the kernel's virtual servers still match the last applied ones.
     pub(crate) fn is_there(&self) -> bool {
         let Ok(Some(kernel)) = Connection::open() else { return self.made.is_empty() };
         let now = tables::read(&kernel, |key| self.made.contains_key(key));
@@ -78,7 +80,7 @@ fn change(
     steps(&now, wanted).iter().try_for_each(|step| tables::carry_out(kernel, step))
 }
 
-/// Returns what each server has to do.
+/// Returns the current load of each real server.
 pub(crate) fn loads(settings: &Settings) -> io::Result<BTreeMap<Place, tables::Load>> {
     let ours =
         settings.services(&settings.virtuals.iter().map(|a| (*a, Default::default())).collect());
@@ -102,7 +104,8 @@ pub(crate) fn remove(id: &str) -> Result<(), String> {
     }
 }
 
-/// The kernel does not know whose a virtual server is, so this file has the keys of a director's.
+/// Returns the path of the file that lists a director's service keys. The kernel does not record
+/// the owner of a virtual server.
 fn path(id: &str) -> PathBuf {
     crate::service::file(id, "services")
 }

@@ -1,4 +1,4 @@
-//! Questions to generic netlink, and their answers: attributes by number.
+//! Generic netlink requests to IPVS, and the encoding of their attributes.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -14,10 +14,10 @@ use netlink_packet_generic::ctrl::{GenlCtrl, GenlCtrlCmd};
 use netlink_packet_generic::{GenlFamily, GenlHeader, GenlMessage};
 use nix::errno::Errno;
 
-/// The attributes of an answer.
+/// The attributes of a response, by attribute type.
 pub(super) type Attributes = BTreeMap<u16, Vec<u8>>;
 
-/// What is said to the kernel's balancer, and what it says.
+/// The payload of an IPVS request or response.
 #[derive(Clone, Debug)]
 struct Payload {
     command: u8,
@@ -54,12 +54,11 @@ impl ParseableParametrized<[u8], GenlHeader> for Payload {
     }
 }
 
-/// Makes an attribute.
 pub(super) fn attribute(kind: u16, value: &[u8]) -> DefaultNla {
     DefaultNla::new(kind, value.to_vec())
 }
 
-/// Makes an attribute that contains others.
+/// Creates an attribute that contains other attributes.
 pub(super) fn nested(kind: u16, parts: &[DefaultNla]) -> DefaultNla {
     DefaultNla::new(kind | NLA_F_NESTED, bytes(parts))
 }
@@ -70,7 +69,7 @@ fn bytes(attributes: &[DefaultNla]) -> Vec<u8> {
     bytes
 }
 
-/// Takes attributes apart.
+/// Parses a sequence of attributes.
 pub(super) fn attributes(bytes: &[u8]) -> io::Result<Attributes> {
     let parts = NlasIterator::new(bytes);
     parts
@@ -78,7 +77,7 @@ pub(super) fn attributes(bytes: &[u8]) -> io::Result<Attributes> {
         .collect()
 }
 
-/// A connection to the kernel's balancer.
+/// A generic netlink connection to IPVS.
 #[derive(Debug)]
 pub(super) struct Connection {
     socket: Socket,
@@ -86,7 +85,8 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    /// Connects; the kernel loads its module. `None` where it has none.
+    /// Connects to IPVS, which makes the kernel load the module. Returns `None` if the kernel has
+    /// no IPVS.
     pub(super) fn open() -> io::Result<Option<Self>> {
         let is_missing = |error: &io::Error| {
             matches!(
@@ -111,12 +111,12 @@ impl Connection {
         Ok(family.map(|family| Self { socket, family }))
     }
 
-    /// Has something done.
+    /// Sends a command and waits for its acknowledgement.
     pub(super) fn command(&self, command: u8, parts: &[DefaultNla]) -> io::Result<()> {
         self.ask(command, parts, NLM_F_ACK).map(drop)
     }
 
-    /// Returns all that a question is answered with.
+    /// Sends a dump request and returns all responses.
     pub(super) fn list(&self, command: u8, parts: &[DefaultNla]) -> io::Result<Vec<Attributes>> {
         self.ask(command, parts, NLM_F_DUMP)
     }
@@ -129,7 +129,8 @@ impl Connection {
     }
 }
 
-/// Sends a message, and returns what comes until its end is told.
+/// Sends a message and collects the responses up to the final acknowledgement or the end of the
+/// dump.
 fn exchange<P>(socket: &Socket, message: GenlMessage<P>, flags: u16) -> io::Result<Vec<P>>
 where
     P: GenlFamily + Emitable + ParseableParametrized<[u8], GenlHeader> + Clone + Debug,

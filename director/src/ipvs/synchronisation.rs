@@ -1,4 +1,5 @@
-//! The kernel tells the other directors of its connections, so that they survive the loss of this one.
+//! IPVS connection synchronisation, which copies connections to the other directors so that they
+//! survive a failover.
 
 use std::io;
 
@@ -12,22 +13,23 @@ const NEW_DAEMON: u8 = 9;
 const DEL_DAEMON: u8 = 10;
 const GET_DAEMON: u8 = 11;
 
-/// The attribute of a message that has all others in it.
+/// The outer attribute, in which all other attributes of a message are nested.
 const DAEMON: u16 = 3;
 const STATE: u16 = 1;
 const MCAST_IFN: u16 = 2;
 const SYNC_ID: u16 = 3;
 
-/// Every director both sends and receives: which one is active is the cluster's business.
+/// The state of the sending sync daemon. Every director runs both a sender and a receiver, because
+/// the cluster can make any director active.
 const SENDS: u32 = 1;
 const RECEIVES: u32 = 2;
 
-/// How directors tell each other of connections: by multicast to 224.0.0.81, UDP port 8848.
+/// The settings for connection synchronisation, which uses multicast to 224.0.0.81, UDP port 8848.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Synchronisation {
-    /// The interface to the other directors.
+    /// The network interface that leads to the other directors.
     pub interface: String,
-    /// Directors with the same number belong together.
+    /// The sync id. Only directors with the same id share connections.
     pub id: u8,
 }
 
@@ -44,18 +46,16 @@ impl Synchronisation {
         )]
     }
 
-    /// Says why this kernel cannot do it, if it cannot.
-    ///
-    /// # Errors
-    /// The reason.
+    /// Returns an error with the reason if IPVS is not available on this kernel.
     pub fn is_possible() -> Result<(), String> {
         open().map(drop)
     }
 
-    /// Begins to send and to receive. What runs with other parameters is ended first.
+    /// Starts the sending and receiving sync daemons. Daemons that run with other parameters are
+    /// stopped first.
     ///
     /// # Errors
-    /// The kernel cannot.
+    /// Returns an error if IPVS is unavailable or rejects the request.
     pub fn start(&self) -> Result<(), String> {
         if self.is_running()? {
             return Ok(());
@@ -73,16 +73,16 @@ impl Synchronisation {
         })
     }
 
-    /// Ends both.
+    /// Stops both sync daemons.
     ///
     /// # Errors
-    /// The kernel does not answer.
+    /// Returns an error if the kernel rejects the request.
     pub fn stop() -> Result<(), String> {
         let Ok(Some(kernel)) = Connection::open() else { return Ok(()) };
         [SENDS, RECEIVES].iter().try_for_each(|state| {
             let parts = [nested(DAEMON, &[attribute(STATE, &state.to_ne_bytes())])];
             match kernel.command(DEL_DAEMON, &parts) {
-                // it does not run
+                // The daemon is not running.
                 Err(error) if error.raw_os_error() == Some(Errno::ESRCH as i32) => Ok(()),
                 ended => ended
                     .map_err(|error| format!("the kernel goes on to tell of connections: {error}")),
@@ -90,10 +90,10 @@ impl Synchronisation {
         })
     }
 
-    /// Tells whether the kernel does both, in this way.
+    /// Returns `true` if both sync daemons run with these settings.
     ///
     /// # Errors
-    /// It does not answer.
+    /// Returns an error if the daemons cannot be listed.
     pub fn is_running(&self) -> Result<bool, String> {
         let Ok(Some(kernel)) = Connection::open() else { return Ok(false) };
         let running = running(&kernel).map_err(|error| format!("IPVS does not answer: {error}"))?;

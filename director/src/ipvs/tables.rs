@@ -1,4 +1,4 @@
-//! The tables of the kernel's balancer, read and changed one entry at a time.
+//! Reads the IPVS tables and changes them one entry at a time.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -10,7 +10,7 @@ use nix::errno::Errno;
 use super::netlink::{Attributes, Connection, attribute, attributes, nested};
 use crate::core::{Forward, Options, Place, Rates, Service, ServiceKey, Services, Step, Target};
 
-/// Numbers of commands.
+/// The IPVS command numbers.
 mod command {
     pub(super) const NEW_SERVICE: u8 = 1;
     pub(super) const SET_SERVICE: u8 = 2;
@@ -22,11 +22,11 @@ mod command {
     pub(super) const GET_DEST: u8 = 8;
 }
 
-/// Attributes of a message.
+/// The type of the top-level attribute that describes a virtual server.
 const SERVICE: u16 = 1;
 const DEST: u16 = 2;
 
-/// Attributes of a virtual server.
+/// The attribute types of a virtual server.
 mod service {
     pub(super) const AF: u16 = 1;
     pub(super) const PROTOCOL: u16 = 2;
@@ -39,7 +39,7 @@ mod service {
     pub(super) const NETMASK: u16 = 9;
 }
 
-/// Attributes of a real server.
+/// The attribute types of a real server.
 mod dest {
     pub(super) const ADDR: u16 = 1;
     pub(super) const PORT: u16 = 2;
@@ -51,14 +51,14 @@ mod dest {
     pub(super) const STATS: u16 = 10;
 }
 
-/// Attributes of the statistics of a real server: what the kernel estimates for a second.
+/// The attribute types of a real server's statistics, which are the kernel's per-second estimates.
 mod stats {
     pub(super) const CPS: u16 = 6;
     pub(super) const INBPS: u16 = 9;
     pub(super) const OUTBPS: u16 = 10;
 }
 
-/// What a real server has to do.
+/// The connection count and traffic rates of a real server.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Load {
     pub(crate) connections: u64,
@@ -66,7 +66,7 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    /// Adds what it does for one virtual server.
+    /// Adds the server's load from one virtual server.
     fn add(&mut self, parts: &Attributes) -> io::Result<()> {
         self.connections += u64::from(number(parts, dest::ACTIVE_CONNS));
         let Some(estimates) = parts.get(&dest::STATS) else { return Ok(()) };
@@ -80,13 +80,14 @@ impl Load {
     }
 }
 
-/// The flags that are ours to set; the kernel has others of its own.
+/// The service flags that the director manages. The kernel sets others internally.
 const FLAGS: u32 = Options::PERSISTENT | Options::ONE_PACKET | Options::FALLBACK;
 
 const IPV4: u16 = 2;
 const IPV6: u16 = 10;
 
-/// Returns the virtual servers with these keys, and the load of each real one.
+/// Returns the virtual servers whose key satisfies `is_ours`, and the load of each of their real
+/// servers.
 pub(super) fn read(
     kernel: &Connection,
     is_ours: impl Fn(&ServiceKey) -> bool,
@@ -110,10 +111,10 @@ pub(super) fn read(
     Ok((services, loads))
 }
 
-/// Carries out a step.
+/// Applies one step to the IPVS tables.
 ///
 /// # Errors
-/// A sentence that says what the kernel refuses.
+/// Returns a message that describes what the kernel rejected.
 pub(super) fn carry_out(kernel: &Connection, step: &Step) -> Result<(), String> {
     let whole = |key: &ServiceKey, options: &Options| {
         let mut parts = key_parts(key);
@@ -142,7 +143,7 @@ pub(super) fn carry_out(kernel: &Connection, step: &Step) -> Result<(), String> 
     let Err(error) = kernel.command(number, &parts) else { return Ok(()) };
     let is = |errno: Errno| error.raw_os_error() == Some(errno as i32);
     match step {
-        // somebody else was faster
+        // Another process has already removed the entry.
         Step::RemoveService(_) | Step::RemoveTarget(..)
             if is(Errno::ESRCH) || is(Errno::ENOENT) =>
         {
@@ -162,7 +163,7 @@ fn name(key: &ServiceKey) -> String {
     }
 }
 
-/// An address as the kernel has it: of IPv6 size, whatever it is.
+/// Encodes an address in the kernel's format, which is 16 bytes for both address families.
 fn ip_bytes(ip: IpAddr) -> [u8; 16] {
     let mut bytes = [0; 16];
     match ip {
@@ -231,7 +232,7 @@ fn options(parts: &Attributes, is_ipv4: bool) -> Options {
 
 fn option_parts(options: &Options, is_ipv4: bool) -> [DefaultNla; 4] {
     let netmask = if is_ipv4 { options.netmask.to_be() } else { options.netmask };
-    // the values, and which of them are meant
+    // The attribute holds the flag values, followed by the mask of the flags to change.
     let flags = [options.flags.to_ne_bytes(), FLAGS.to_ne_bytes()].concat();
     [
         attribute(service::SCHED_NAME, format!("{}\0", options.scheduler).as_bytes()),
@@ -251,7 +252,8 @@ fn target(parts: &Attributes, is_ipv4: bool) -> Option<(Place, Target)> {
     let method = number(parts, dest::FWD_METHOD);
     let known = METHODS.iter().find(|(_, number)| *number == method);
     let target = Target {
-        // one that somebody else has set differs from all that are ours
+        // An unknown method was set by another program. It maps to `FullNat`, which never equals a
+        // method that we configure in IPVS.
         forward: known.map_or(Forward::FullNat, |(forward, _)| *forward),
         weight: number(parts, dest::WEIGHT),
         max: number(parts, dest::U_THRESH),

@@ -1,4 +1,4 @@
-//! The connections that the kernel translates for a director: counted, and ended when their server is gone.
+//! Counts a director's conntrack entries, and deletes those of removed servers.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -16,21 +16,21 @@ use netlink_packet_netfilter::{
 
 use crate::core::{Place, Settings, VirtualAddress, protocol_number};
 
-/// The state of a TCP connection that both ends have agreed on.
+/// The conntrack state of an established TCP connection.
 const ESTABLISHED: u8 = 3;
 
-/// The number of the attribute that says which bits of a status count (`CTA_STATUS_MASK`).
+/// The attribute type `CTA_STATUS_MASK`, which selects the status bits to filter on.
 const STATUS_MASK: u16 = 26;
 
-/// A translated connection.
+/// A connection with a translated destination.
 #[derive(Debug)]
 struct Connection {
     family: NetfilterProtoFamily,
-    /// What the client sent, which is the connection's key.
+    /// The tuple in the original direction, which identifies the connection.
     key: Vec<Tuple>,
-    /// Where the client connected to.
+    /// The address to which the client connected.
     to: SocketAddr,
-    /// Who answers.
+    /// The address of the real server.
     server: SocketAddr,
     protocol: u8,
     is_open: bool,
@@ -45,7 +45,8 @@ pub(crate) fn count(settings: &Settings) -> io::Result<BTreeMap<Place, u64>> {
     Ok(counts)
 }
 
-/// Ends the connections to servers that are no longer there: a client would wait for an answer in vain.
+/// Deletes the connections to removed servers, whose clients would otherwise wait for a response in
+/// vain.
 pub(crate) fn end(settings: &Settings, gone: &[Place]) -> io::Result<()> {
     let is_gone = |server: SocketAddr| {
         gone.iter()
@@ -55,7 +56,7 @@ pub(crate) fn end(settings: &Settings, gone: &[Place]) -> io::Result<()> {
     for connection in ours(settings)?.into_iter().filter(|c| is_gone(c.server)) {
         let message =
             ConntrackMessage::Delete(vec![ConntrackAttribute::CtaTupleOrig(connection.key)]);
-        // one that has ended by itself meanwhile is fine
+        // Errors are ignored because the connection may have closed in the meantime.
         let _answer = kernel.request(
             request(connection.family, message),
             NLM_F_ACK,
@@ -69,7 +70,8 @@ fn place(server: SocketAddr) -> Place {
     Place { ip: server.ip(), port: Some(server.port()) }
 }
 
-/// Returns the connections to the director's addresses. Those that were balanced by a mark are told by their server.
+/// Returns the connections to the director's virtual addresses. Connections balanced by firewall
+/// mark are identified by their real server.
 fn ours(settings: &Settings) -> io::Result<Vec<Connection>> {
     let protocol = protocol_number(settings.protocol);
     let is_ours = |connection: &Connection| {
@@ -96,11 +98,11 @@ fn request(family: NetfilterProtoFamily, message: ConntrackMessage) -> Netfilter
     NetfilterMessage::new(NetfilterHeader::new(family, 0, 0), message)
 }
 
-/// Returns the connections whose destination was translated. The others, those of our own checks among them, can be a
-/// hundred thousand.
+/// Returns the connections with a translated destination. The kernel filters out the others, such
+/// as health checks, of which there can be a hundred thousand.
 fn list(family: NetfilterProtoFamily) -> io::Result<Vec<Connection>> {
     let kernel = Socket::open(Protocol::NetlinkNetFilter)?;
-    // an older kernel tells of all connections
+    // Older kernels ignore the filter and return all connections.
     let bits = Status::DstNat;
     let mask = DefaultNla::new(STATUS_MASK, bits.bits().to_be_bytes().to_vec());
     let filter = vec![ConntrackAttribute::CtaStatus(bits), ConntrackAttribute::Other(mask)];

@@ -1,5 +1,5 @@
-//! Direct routing: packets reach the real servers as they are. They are taken from the network before the kernel looks
-//! whom they are for, and sent on to the hardware address of a server.
+//! Direct routing with nftables. Packets are intercepted at the ingress hook, before the routing
+//! decision, and forwarded unchanged to a server's hardware address.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,13 +7,13 @@ use super::networks::Networks;
 use super::rules::{FAMILIES, List, Rules};
 use crate::core::{Settings, Table, VirtualAddress};
 
-/// Packets of one connection go to one server, until nothing came for so long.
+/// The idle time in seconds after which a connection is no longer bound to its server.
 const CONNECTION_S: u64 = 900;
 
-/// Makes the rules.
+/// Builds the rules for direct routing.
 ///
 /// # Errors
-/// A server is in no network of this node.
+/// Returns an error if a server is not on a network of this node.
 pub(super) fn rules(
     settings: &Settings,
     table: &Table,
@@ -29,7 +29,7 @@ pub(super) fn rules(
         let mut ways = BTreeMap::new();
         for place in pool.servers.keys() {
             let way = if networks.has(place.ip) {
-                // this node is one of the servers
+                // This node is itself the real server.
                 "accept".to_owned()
             } else if let Some(interface) = networks.interface_to(place.ip) {
                 interfaces.insert(interface);

@@ -1,8 +1,8 @@
-//! Finds a firewall that drops the clients' packets on their way to the real servers. Checks do not notice it, because
-//! they do not pass the forward hook.
+//! Detects a firewall that drops client packets on their way to the real servers. Health checks
+//! miss this, because they do not pass the forward hook.
 //!
-//! The first packet of a connection is traced through the listed rules. If a rule has a condition that is not
-//! understood, the packet is assumed to take the way on which it is accepted.
+//! The first packet of a connection is traced through the ruleset. An unrecognized condition is
+//! assumed to have the outcome that lets the packet pass.
 
 use std::net::IpAddr;
 
@@ -11,10 +11,11 @@ use super::listing::{Chain, chains};
 use super::networks::Networks;
 use crate::core::{Settings, VirtualAddress};
 
-/// The kernel allows no deeper jumps.
+/// The kernel's limit on the depth of chain jumps.
 const JUMPS_MAX: usize = 16;
 
-/// Limits the work for a director with very many servers. A firewall that drops everything shows with the first ones.
+/// The maximum number of servers to trace. A firewall that drops everything is already detected
+/// with the first ones.
 const SERVERS_MAX: usize = 32;
 
 /// The first packet of a connection, after its destination was translated.
@@ -27,7 +28,7 @@ struct Packet<'a> {
     input_interface: Option<&'a str>,
 }
 
-/// Describes a chain that drops the connections to a real server.
+/// Returns a description of a chain that drops the connections to a real server, if there is one.
 pub(crate) async fn blocking_chain(settings: &Settings) -> Option<String> {
     let declared = list(&["chains"]).await?;
     let networks = Networks::of_this_node().ok()?;
@@ -104,7 +105,8 @@ impl Packet<'_> {
         None
     }
 
-    /// Tells whether the packet meets all conditions of a rule, or `None` if that is not known.
+    /// Returns `Some(true)` if the packet meets all conditions of a rule, or `None` if that cannot
+    /// be determined.
     fn matches(&self, mut words: &[&str]) -> Option<bool> {
         let mut all = Some(true);
         while !words.is_empty() {
@@ -179,7 +181,7 @@ impl Packet<'_> {
     }
 }
 
-/// Splits a rule at blanks. A set in braces and a text in quotes are one word each.
+/// Splits a rule at spaces. A set in braces or a quoted string counts as one word.
 fn words(rule: &str) -> Vec<&str> {
     let (mut is_set, mut is_text) = (false, false);
     let words = rule.split(|letter| {

@@ -1,12 +1,13 @@
-//! Reads the text of `nft list`. Unlike its JSON, the text also describes the rules that iptables has made.
+//! Parses the text output of `nft list`. Unlike the JSON output, it also describes rules created by
+//! iptables.
 
 /// A chain in the kernel.
 #[derive(Debug, Default)]
 pub(super) struct Chain<'a> {
-    /// The family and the name of its table.
+    /// The family and name of the chain's table.
     pub(super) table: (&'a str, &'a str),
     pub(super) name: &'a str,
-    /// The line with its hook and policy; empty if only other chains lead to it.
+    /// The line with the chain's hook and policy. Empty unless this is a base chain.
     pub(super) hook: &'a str,
     pub(super) rules: Vec<&'a str>,
 }

@@ -1,4 +1,4 @@
-//! Rules for nftables: for kernels without a balancer of their own.
+//! Load balancing with nftables rules, for kernels without IPVS.
 
 mod connections;
 mod direct;
@@ -20,7 +20,7 @@ use networks::Networks;
 pub(crate) use rules::safe;
 use rules::{FAMILIES, Family, Rules};
 
-/// Tables for packets that are taken before the kernel looks whom they are for.
+/// The table family for direct routing, which sees packets before the routing decision.
 const DIRECT: &str = "netdev";
 
 const NOT_INSTALLED: &str = "`nft` is not installed on this node; install the package nftables";
@@ -29,17 +29,18 @@ const NOT_INSTALLED: &str = "`nft` is not installed on this node; install the pa
 #[derive(Debug)]
 pub(crate) struct Nftables {
     name: String,
-    /// What was made in each family of tables.
+    /// The applied rules of each table family.
     made: BTreeMap<&'static str, Rules>,
 }
 
 impl Nftables {
-    /// Makes nothing yet; the director's id becomes part of the table's name.
+    /// Creates the handle without changing the kernel. The director's id becomes part of the table
+    /// name.
     pub(crate) fn new(id: &str) -> Self {
         Self { name: format!("systole_{}", safe(id)), made: BTreeMap::new() }
     }
 
-    /// Makes the kernel do as the table says.
+    /// Updates the kernel's rules to match `table`.
     pub(crate) async fn apply(&mut self, settings: &Settings, table: &Table) -> Result<(), String> {
         let mut script = String::new();
         let wanted = wanted(settings, table)?;
@@ -57,7 +58,8 @@ impl Nftables {
         Ok(())
     }
 
-    /// Tells whether the kernel still has all rules: other programs can flush a chain, a table or the whole ruleset.
+    /// Returns `true` if the kernel still has all applied rules. Other programs can flush a chain,
+    /// a table or the whole ruleset.
     pub(crate) async fn is_there(&self) -> bool {
         for (family, rules) in &self.made {
             let listed = list(&["table", family, &self.name]).await.unwrap_or_default();
@@ -74,7 +76,7 @@ pub(crate) async fn remove(id: &str) -> Result<(), String> {
     let name = Nftables::new(id).name;
     let mut command = Command::new("nft");
     command.args(["list", "tables"]).env("PATH", path()).kill_on_drop(true);
-    // where there is no nftables, none of its tables is left either
+    // If `nft` cannot be run, no tables can have been created.
     let Ok(listed) = command.stdin(Stdio::null()).output().await else { return Ok(()) };
     let listed = String::from_utf8_lossy(&listed.stdout);
     let ours =
@@ -83,7 +85,7 @@ pub(crate) async fn remove(id: &str) -> Result<(), String> {
     if script.is_empty() { Ok(()) } else { run(&script).await }
 }
 
-/// Returns the rules for each family of tables that has any.
+/// Returns the desired rules by table family. Families without rules are omitted.
 fn wanted(settings: &Settings, table: &Table) -> Result<BTreeMap<&'static str, Rules>, String> {
     if settings.forward == Forward::Direct {
         let networks = Networks::of_this_node()
@@ -108,7 +110,7 @@ pub(crate) fn check_installed() -> Result<(), String> {
     if is_there { Ok(()) } else { Err(NOT_INSTALLED.to_owned()) }
 }
 
-/// Gives a script to `nft`, which carries it out whole or not at all.
+/// Runs a script with `nft`, which applies it atomically.
 async fn run(script: &str) -> Result<(), String> {
     let failed = |error: std::io::Error| match error.kind() {
         std::io::ErrorKind::NotFound => NOT_INSTALLED.to_owned(),
@@ -124,7 +126,7 @@ async fn run(script: &str) -> Result<(), String> {
         .spawn()
         .map_err(failed)?;
     if let Some(mut input) = child.stdin.take() {
-        // an nft that has ended already tells why
+        // If `nft` has already exited, its stderr gives the reason.
         let _unread = input.write_all(script.as_bytes()).await;
     }
     let said = child.wait_with_output().await.map_err(failed)?;
@@ -135,7 +137,7 @@ async fn run(script: &str) -> Result<(), String> {
     Err(format!("nft refuses the rules: {}", text.lines().next().unwrap_or("it says nothing")))
 }
 
-/// Administrators' programs are not always in the path of an agent.
+/// Returns `PATH` with the system directories appended, because an agent's `PATH` may lack them.
 pub(crate) fn path() -> String {
     let path = std::env::var("PATH").unwrap_or_default();
     format!("{path}:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin")

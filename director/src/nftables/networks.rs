@@ -1,4 +1,4 @@
-//! The networks that this node is in.
+//! The addresses and directly attached networks of this node.
 
 use std::io;
 use std::net::IpAddr;
@@ -10,7 +10,7 @@ use nix::sys::socket::SockaddrStorage;
 pub(super) struct Assigned {
     pub(super) interface: String,
     pub(super) ip: IpAddr,
-    /// How many bits all addresses of its network share.
+    /// The prefix length of the network.
     pub(super) prefix: u32,
 }
 
@@ -19,7 +19,7 @@ pub(super) struct Assigned {
 pub(super) struct Networks(pub(super) Vec<Assigned>);
 
 impl Networks {
-    /// Asks the kernel.
+    /// Reads this node's addresses from the kernel.
     pub(super) fn of_this_node() -> io::Result<Self> {
         let known = nix::ifaddrs::getifaddrs()?.filter_map(|one| {
             let (ip, mask) = (address(one.address.as_ref())?, address(one.netmask.as_ref())?);
@@ -28,12 +28,12 @@ impl Networks {
         Ok(Self(known.collect()))
     }
 
-    /// Tells whether this node has an address.
+    /// Returns `true` if `ip` is a loopback address or is assigned to this node.
     pub(super) fn has(&self, ip: IpAddr) -> bool {
         ip.is_loopback() || self.0.iter().any(|assigned| assigned.ip == ip)
     }
 
-    /// Returns the interface to a neighbour: that of the smallest network which has both.
+    /// Returns the interface of the most specific attached network that contains `ip`.
     pub(super) fn interface_to(&self, ip: IpAddr) -> Option<&str> {
         let has = |assigned: &&Assigned| {
             let width = if ip.is_ipv4() { 32 } else { 128 };

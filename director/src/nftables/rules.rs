@@ -1,4 +1,5 @@
-//! A table of rules for address translation, and the script that changes one table into another.
+//! Builds the nftables rules of a director, and the script that updates one set of rules to
+//! another.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -7,22 +8,23 @@ use std::net::SocketAddr;
 use super::listing::Chain;
 use crate::core::{Forward, Place, Pool, Scheduler, Settings, Table, VirtualAddress, turns};
 
-/// Both directors choose the same server for a client.
+/// A fixed hash seed, so that all directors choose the same server for a client.
 const SEED: &str = "0x5f3759df";
 
-/// How many clients a server's list of regular clients can hold.
+/// The capacity of each server's set of sticky clients.
 const CLIENTS_MAX: u32 = 262_144;
 
-/// The rules of one director for IPv4 or IPv6. Its parts have names, so that only those that differ are changed.
+/// The rules of one director for one table family. Sets and chains are keyed by name, so that an
+/// update touches only those that differ.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Rules {
-    /// Lists of clients, with their type.
+    /// The declaration of each set of clients or connections, by name.
     sets: BTreeMap<String, String>,
-    /// Chains: where they are hooked in, and their rules.
+    /// The hook declaration and the rules of each chain, by name.
     chains: BTreeMap<String, (String, Vec<String>)>,
 }
 
-/// The words that differ between IPv4 and IPv6.
+/// An IP address family and its nftables keyword.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Family {
     pub(super) word: &'static str,
@@ -33,32 +35,35 @@ pub(super) const FAMILIES: [Family; 2] =
     [Family { word: "ip", is_ipv4: true }, Family { word: "ip6", is_ipv4: false }];
 
 impl Family {
-    /// Returns the type of its addresses.
+    /// Returns the nftables type of this family's addresses.
     pub(super) fn kind(self) -> &'static str {
         if self.is_ipv4 { "ipv4_addr" } else { "ipv6_addr" }
     }
 }
 
-/// A list for each server, by which packets find the server of earlier ones.
+/// The definition of a per-server set that sends a packet to the same server as earlier packets
+/// with the same key.
 #[derive(Clone, Debug)]
 pub(super) struct List {
-    /// Begins its names.
+    /// The prefix of the set names.
     pub(super) letter: char,
-    /// The type of what is listed.
+    /// The nftables type of the elements.
     pub(super) kind: String,
-    /// What of a packet is listed.
+    /// The packet expression that yields an element.
     pub(super) key: String,
-    /// How long without a packet.
+    /// The idle time after which an element expires.
     pub(super) seconds: u64,
 }
 
-/// Makes a name for nftables: letters, digits, dots and underscores.
+/// Converts a text to an nftables identifier by replacing all characters except ASCII letters,
+/// digits and dots with underscores.
 pub(crate) fn safe(text: &str) -> String {
     text.chars().map(|c| if c.is_ascii_alphanumeric() || c == '.' { c } else { '_' }).collect()
 }
 
 impl Rules {
-    /// Makes the rules of a family; none when nothing is balanced in it.
+    /// Builds the rules for an address family. Returns `None` if no virtual server uses that
+    /// family.
     pub(super) fn new(settings: &Settings, table: &Table, family: Family) -> Option<Self> {
         let mut rules = Self::default();
         for (address, pool) in table {
@@ -75,14 +80,14 @@ impl Rules {
         (!rules.chains.is_empty()).then_some(rules)
     }
 
-    /// Tells whether a listed table has all chains, each with the right number of rules.
+    /// Returns `true` if `listed` contains all chains, each with the expected number of rules.
     pub(super) fn are_in(&self, listed: &[Chain<'_>]) -> bool {
         let counts: BTreeMap<&str, usize> =
             listed.iter().map(|chain| (chain.name, chain.rules.len())).collect();
         self.chains.iter().all(|(name, (_, rules))| counts.get(name.as_str()) == Some(&rules.len()))
     }
 
-    /// Adds a rule to a chain, which is made where `hook` says.
+    /// Appends a rule to a chain. If the chain does not exist, creates it with `hook`.
     pub(super) fn rule(&mut self, chain: &str, hook: &str, rule: String) {
         let chain = self.chains.entry(chain.to_owned());
         chain.or_insert_with(|| (hook.to_owned(), Vec::new())).1.push(rule);
@@ -121,8 +126,10 @@ impl Rules {
         });
     }
 
-    /// Makes the chain that chooses a server; returns its name. `deliver` says what happens to packets for a server, and
-    /// `connections` is for packets that the kernel does not track.
+    /// Adds the chain that selects a server, and returns its name.
+    ///
+    /// `deliver` returns the statement that sends a packet to a server. `connections` defines a set
+    /// that tracks connections when conntrack does not.
     pub(super) fn balance(
         &mut self,
         settings: &Settings,
@@ -171,7 +178,8 @@ impl Rules {
         }
         let turns = turns(&servers);
         let choice = match turns.as_slice() {
-            // A packet that passes gets a conntrack entry without translation, which a UDP flow would keep.
+            // An accepted packet would get a conntrack entry without translation, and a UDP flow
+            // would keep that entry.
             [] if pool.has_unknown => "drop".to_owned(),
             [] => return virtual_chain,
             [only] => format!("goto s_{}", server(only)),
@@ -180,7 +188,8 @@ impl Rules {
                     Scheduler::SourceHash => {
                         format!("jhash {client} mod {} seed {SEED}", several.len())
                     }
-                    // these turns change every second, and would always begin with the same server
+                    // This sequence is rebuilt every second, so a counter would always restart at
+                    // the same server.
                     Scheduler::LeastConnections | Scheduler::WeightedLeastConnections => {
                         format!("numgen random mod {}", several.len())
                     }
@@ -195,12 +204,12 @@ impl Rules {
         virtual_chain
     }
 
-    /// Returns the script that makes a table of these rules, in place of a former one.
+    /// Returns the `nft` script that updates `table` from the `former` rules to these rules.
     pub(super) fn script(&self, table: &str, former: Option<&Self>) -> String {
         let empty = Self::default();
         let mut text = String::new();
         let mut say = |line: std::fmt::Arguments<'_>| {
-            // writing to a String cannot fail
+            // Writing to a `String` cannot fail.
             let _infallible = writeln!(text, "{line}");
         };
         let is_elsewhere = |former: &Self| {
@@ -208,7 +217,7 @@ impl Rules {
                 former.chains.get(name).is_some_and(|(former, _)| former != hook)
             })
         };
-        // where a chain is hooked in cannot be changed
+        // The hook of a chain cannot be changed, so the whole table is recreated in that case.
         let former = former.filter(|former| !is_elsewhere(former));
         if former.is_none() {
             say(format_args!("add table {table}\ndelete table {table}\nadd table {table}"));
@@ -244,7 +253,7 @@ impl Rules {
 /// Returns the statement that translates the destination.
 fn target(place: &Place) -> String {
     match (place.ip, place.port) {
-        // packets from elsewhere never reach a loopback address
+        // DNAT cannot send external packets to a loopback address.
         (ip, Some(port)) if ip.is_loopback() => format!("redirect to :{port}"),
         (ip, None) if ip.is_loopback() => "redirect".to_owned(),
         (ip, Some(port)) => format!("dnat to {}", SocketAddr::new(ip, port)),

@@ -1,4 +1,5 @@
-//! What the resource agent does: it starts the process of a director, asks it, changes it and ends it.
+//! The actions of the resource agent, which starts, monitors, reconfigures and stops the director
+//! process.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,39 +11,39 @@ use super::control::{Asked, Question, ask, kill, socket};
 use crate::core::{Balancer, Settings};
 use crate::{kernel, nftables};
 
-/// Why a director does not do what was asked.
+/// An error from an action of the director's resource agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// Its parameters are wrong, or want what cannot be done.
+    /// The parameters are invalid or unsupported.
     Parameters(String),
-    /// Something failed here.
+    /// The action failed on this host.
     Failure(String),
 }
 
-/// Reads the parameters of a director that exists; whether this host can do what they ask is not looked at.
+/// Parses the parameters of an existing director, without checking this host's capabilities.
 ///
 /// # Errors
-/// One is wrong, or wants something that no host can do.
+/// Returns an error if a parameter is invalid or no host could support it.
 pub fn settings(parameters: &BTreeMap<String, String>) -> Result<Settings, Refusal> {
     let settings = Settings::parse(parameters).map_err(Refusal::Parameters)?;
     settings.balancer(true).map_err(Refusal::Parameters)?;
     Ok(settings)
 }
 
-/// Checks parameters that somebody sets; whether this host can do what they ask is not looked at.
+/// Validates newly set parameters, without checking this host's capabilities.
 ///
 /// # Errors
-/// One is wrong or has no use, or wants something that no host can do.
+/// Returns an error if a parameter is invalid, has no effect, or no host could support it.
 pub fn validate(parameters: &BTreeMap<String, String>) -> Result<Settings, Refusal> {
     let settings = settings(parameters)?;
     settings.check_use(parameters).map_err(Refusal::Parameters)?;
     Ok(settings)
 }
 
-/// Checks parameters, and whether the kernel of this host can do what they ask.
+/// Validates parameters against this host's capabilities.
 ///
 /// # Errors
-/// One is wrong, or wants something that this host cannot do.
+/// Returns an error if a parameter is invalid or this host does not support it.
 pub fn validate_here(parameters: &BTreeMap<String, String>) -> Result<Settings, Refusal> {
     let settings = validate(parameters)?;
     if kernel::balancer(&settings).map_err(Refusal::Parameters)? == Balancer::Nftables {
@@ -51,18 +52,18 @@ pub fn validate_here(parameters: &BTreeMap<String, String>) -> Result<Settings, 
     Ok(settings)
 }
 
-/// Reads the parameters of a director that is to work on this host.
+/// Parses the parameters and checks that this host's kernel supports them.
 fn settings_here(parameters: &BTreeMap<String, String>) -> Result<Settings, Refusal> {
     let settings = settings(parameters)?;
     kernel::balancer(&settings).map_err(Refusal::Parameters)?;
     Ok(settings)
 }
 
-/// Starts a director; `command` is how this program is called to do its work. It returns when the kernel has
-/// the table, and waits for no check.
+/// Starts a director by running this executable with the arguments in `command`. Returns once the
+/// kernel is configured, without waiting for health checks.
 ///
 /// # Errors
-/// It cannot work; nothing is left of it.
+/// Returns an error if the director cannot start. Any partial state is removed.
 pub fn start(
     id: &str,
     parameters: &BTreeMap<String, String>,
@@ -84,14 +85,15 @@ pub fn start(
         .process_group(0)
         .spawn()
         .map_err(|error| Refusal::Failure(format!("the checks cannot be started: {error}")))?;
-    // On the command line, the parameters would be found by a check that looks for a process.
+    // The parameters go through stdin. On the command line, they could match a health check that
+    // searches for a process.
     if let Some(mut input) = child.stdin.take() {
-        // A process that has ended already tells why.
+        // If the process has already exited, its output gives the reason.
         let _unread = input.write_all(text.as_bytes());
     }
     let mut said = String::new();
     if let Some(output) = child.stdout.take() {
-        // one that says nothing has failed
+        // A read error leaves the line empty, which counts as a failure.
         let _length = BufReader::new(output).read_line(&mut said).unwrap_or(0);
     }
     match said.trim() {
@@ -105,7 +107,8 @@ pub fn start(
     }
 }
 
-/// Tells whether a director does its work; what was taken from the kernel's table behind its back is put back.
+/// Checks that a director is working. The director restores any kernel state that another program
+/// has removed.
 pub fn check(id: &str) -> Asked<()> {
     match ask(id, &Question::Check) {
         Asked::Answered(answer) => match answer.trouble {
@@ -117,10 +120,10 @@ pub fn check(id: &str) -> Asked<()> {
     }
 }
 
-/// Has a director work with other parameters; connections to servers that stay go on.
+/// Applies new parameters to a running director. Connections to servers that remain are kept.
 ///
 /// # Errors
-/// It does not run, or refuses them.
+/// Returns an error if the director is not running or rejects the parameters.
 pub fn change(id: &str, parameters: &BTreeMap<String, String>) -> Result<(), Refusal> {
     settings_here(parameters)?;
     match ask(id, &Question::Change(parameters.clone())) {
@@ -130,10 +133,10 @@ pub fn change(id: &str, parameters: &BTreeMap<String, String>) -> Result<(), Ref
     }
 }
 
-/// Stops a director and removes its table.
+/// Stops a director and removes its kernel state.
 ///
 /// # Errors
-/// The table is still there.
+/// Returns an error if the kernel state or the control socket cannot be removed.
 pub fn stop(id: &str) -> Result<(), Refusal> {
     let path = socket(id);
     if matches!(ask(id, &Question::Stop), Asked::Silent(_)) {

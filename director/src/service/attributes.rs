@@ -1,4 +1,5 @@
-//! The states of real servers as node attributes: all nodes can read them, and alerts tell when they change.
+//! Publishes the states of real servers as node attributes, so that all nodes can read them and
+//! changes trigger alerts.
 
 use std::collections::BTreeSet;
 use std::process::Stdio;
@@ -8,10 +9,11 @@ use tokio::process::Command;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-/// A cluster that is about to end may take attributes no more, and they end with it.
+/// The timeout for removing the attributes on stop. A cluster that is shutting down may no longer
+/// accept updates, and then discards the attributes anyway.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Sets attributes one after the other, so that the last value is the newest.
+/// A queue that updates node attributes in order, so that the newest value wins.
 #[derive(Debug)]
 pub(super) struct Attributes {
     changes: Option<mpsc::UnboundedSender<(String, Option<String>)>>,
@@ -38,18 +40,19 @@ impl Attributes {
 
     fn change(&self, name: String, value: Option<String>) {
         if let Some(changes) = &self.changes {
-            // the task ends only after this sender
+            // The send cannot fail, because the task runs until this sender is dropped.
             let _ended = changes.send((name, value));
         }
     }
 
-    /// Removes all of them, and waits for that.
+    /// Removes all attributes and waits for the updates to complete.
     pub(super) async fn end(&mut self) {
         for name in std::mem::take(&mut self.set) {
             self.change(name, None);
         }
         self.changes = None;
-        // what is left then is overwritten by the next director, or ends with the cluster
+        // After a timeout, leftover attributes are overwritten by the next director or discarded
+        // when the cluster stops.
         let _late = tokio::time::timeout(PATIENCE, &mut self.task).await;
     }
 }

@@ -1,4 +1,4 @@
-//! How others on this host talk to a director: a question of one line on its socket, an answer of one line.
+//! The control socket of a director. Each request and each response is one line of JSON.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead as _, BufReader, Write as _};
@@ -16,46 +16,47 @@ use serde::{Deserialize, Serialize};
 use super::Server;
 use crate::nftables::safe;
 
-/// A director answers between two steps, and none takes longer than this.
+/// The timeout of a request. The director responds between two steps of its loop, and no step takes
+/// longer than this.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// What a director can be asked.
+/// A request on a director's control socket.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Question {
-    /// How are the servers?
+    /// Return the states of the real servers.
     Status,
-    /// Is all as it should be? What is not is made so.
+    /// Verify the kernel state and repair it if necessary.
     Check,
-    /// Work with these parameters from now on.
+    /// Apply these parameters.
     Change(BTreeMap<String, String>),
-    /// End; the connection closes when this is done.
+    /// Shut down. The connection closes when the shutdown is complete.
     Stop,
 }
 
-/// What it answers.
+/// A response on a director's control socket.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Answer {
     /// The real servers.
     #[serde(default)]
     pub(super) servers: Vec<Server>,
-    /// What is wrong.
+    /// The error message, if the request failed.
     #[serde(default)]
     pub(super) trouble: Option<String>,
 }
 
-/// What came of asking a director.
+/// The outcome of a request to a director.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Asked<T> {
-    /// It runs and answers.
+    /// The director responded.
     Answered(T),
-    /// None was started here, or it was stopped.
+    /// No director was started on this host, or it was stopped.
     Absent,
-    /// It was started, and does not answer.
+    /// The director was started, but did not respond or reported an error.
     Silent(String),
 }
 
-/// Returns where a director keeps something until the host ends.
+/// Returns the path of a director's runtime file with the extension `kind`.
 pub(crate) fn file(id: &str, kind: &str) -> PathBuf {
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
     paths.run_dir().join(format!("director-{}.{kind}", safe(id)))
@@ -82,7 +83,7 @@ pub(super) fn ask(id: &str, question: &Question) -> Asked<Answer> {
     }
 }
 
-/// Ends the process of a director that does not answer: it might go on to change the kernel's table.
+/// Kills an unresponsive director process, which could otherwise keep changing the kernel state.
 pub(super) fn kill(id: &str) {
     let Ok(stream) = UnixStream::connect(socket(id)) else { return };
     let listener = getsockopt(&stream, PeerCredentials).map(|peer| Pid::from_raw(peer.pid()));

@@ -16,33 +16,34 @@ use tokio::task::JoinHandle;
 use super::State;
 use crate::core::Settings;
 
-/// Without an answer from the node daemon in this time, a director goes on without the record.
+/// The timeout of a request to the node daemon. After it, the director continues without the
+/// record.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The record of a director that was stopped longer ago than this is outdated.
+/// The time in seconds after which the record of a stopped director is stale.
 const STOPPED_MAX_S: i64 = 300;
 
-/// The value of the attribute.
+/// The handover state that is stored in the node attribute.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Record {
-    /// Each director counts one higher than its predecessor.
+    /// A counter that each director sets one higher than its predecessor.
     generation: u64,
-    /// The time of the stop in seconds since 1970, or 0.
+    /// The Unix time at which the director stopped, or 0 if it has not stopped.
     stopped: i64,
     /// A digest of the servers' names.
     servers: String,
     /// One state for each server, in the order of the settings.
     states: Vec<State>,
-    /// For each server, whether its host has answered the echo request of a UDP check.
+    /// For each server, `true` if its host has responded to the ping of a UDP check.
     echoing: Vec<bool>,
 }
 
-/// The previous director's knowledge of the servers.
+/// The server states inherited from the previous director.
 #[derive(Debug)]
 pub(super) struct Inherited {
     /// One state for each server, in the order of the settings.
     pub(super) states: Vec<State>,
-    /// The hosts that have answered the echo request of a UDP check.
+    /// The hosts that have responded to the ping of a UDP check.
     pub(super) echoing: BTreeSet<IpAddr>,
 }
 
@@ -125,7 +126,8 @@ pub fn published_states(id: &str, settings: &Settings) -> Vec<State> {
     record.states_of(&digest(settings), now())
 }
 
-/// Publishes the record of one director. If changes come faster than they are written, only the last one is.
+/// Publishes the record of one director. If changes arrive faster than they can be written, only
+/// the latest is written.
 #[derive(Debug)]
 pub(super) struct Handover {
     record: watch::Sender<Record>,
@@ -154,10 +156,11 @@ impl Handover {
         self.record.send_if_modified(|record| std::mem::replace(record, next) != *record);
     }
 
-    /// Adds the time of the stop, and waits until the record is written.
+    /// Records the stop time and waits until the record is written.
     pub(super) async fn end(&mut self) {
         self.record.send_modify(|record| record.stopped = now());
-        // The next director can also use the record without that time.
+        // A timeout is harmless, because the next director can use the record without the stop
+        // time.
         let _late = tokio::time::timeout(REQUEST_TIMEOUT, &mut self.task).await;
     }
 }

@@ -1,4 +1,5 @@
-//! The process of one director: it checks the real servers and keeps the kernel's table as they are.
+//! The director process, which checks the real servers and keeps the kernel's tables in sync with
+//! their health.
 
 mod agent;
 mod attributes;

@@ -1,4 +1,4 @@
-//! The loop of a director: answers of servers, questions of the agent, and time come in one by one.
+//! The director's event loop, which handles check results, control requests and timers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -24,31 +24,32 @@ use crate::core::{
 };
 use crate::kernel::Kernel;
 
-/// How often connections are counted where their number decides.
+/// The interval at which connections are counted for the least-connection schedulers.
 const COUNTING: Duration = Duration::from_secs(1);
 
-/// Each check under way needs up to two files: those of every server that there may be, and some more. A process has 1,024 by
-/// default.
+/// The open file limit to request. Each running check needs up to two descriptors, so the default
+/// of 1,024 is too low for the maximum number of servers.
 const FILES: u64 = 16_384;
 
-/// So many servers are asked by one task whether they take connections.
+/// The number of TCP checks that one task runs as a batch.
 const TOGETHER: usize = 256;
 
-/// The reason for which a server is down until its first check ends.
+/// The reason shown for a server that was inherited as down, until its first check completes.
 const INHERITED: &str = "it was down under the previous director";
 
-/// Begins the reason of a server that waits for the end of `return=`.
+/// The prefix of the reason shown for a server that is waiting out the `return=` delay.
 const RETURNING: &str = "it answers, and gets clients at";
 
-/// How long to wait before the kernel is asked again for what it has refused.
+/// The delay before retrying a kernel update that failed.
 const AGAIN: Duration = Duration::from_secs(2);
 
-/// Runs a director. The argument is its id, and the input has its parameters as JSON. Says `ready`, or what is wrong, on its output.
+/// Runs a director. Takes its id as the only argument and its parameters as JSON on stdin. Prints
+/// `ready` or an error message to stdout.
 #[allow(clippy::print_stdout, reason = "who started this process reads it")]
 pub fn main(arguments: &[OsString]) -> ExitCode {
     exec::daemon::begin(c"director");
     if let Ok((_, most)) = getrlimit(Resource::RLIMIT_NOFILE) {
-        // where it is refused, many silent servers at once are too many
+        // A failure is ignored, because the limit only matters if many servers time out at once.
         let _refused = setrlimit(Resource::RLIMIT_NOFILE, most.min(FILES), most);
     }
     let paths = model::Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
@@ -91,13 +92,13 @@ async fn serve(id: &str) -> Result<(), String> {
     let mut director = Director::new(id, settings, kernel, answers, handover);
     director.inherit(&inherited);
     director.apply().await?;
-    // nobody reads this output any more after the first line
+    // The agent stops reading stdout after this line.
     let _unread = writeln!(std::io::stdout(), "ready");
     let mut counting = tokio::time::interval(COUNTING);
     counting.set_missed_tick_behavior(MissedTickBehavior::Skip);
     loop {
         director.tick();
-        // An error is kept in `trouble`.
+        // An error is stored in `last_error`.
         let _tried = director.apply().await;
         let wait = director.wait();
         tokio::select! {
@@ -118,7 +119,8 @@ async fn serve(id: &str) -> Result<(), String> {
             _ = counting.tick(), if director.counts() => {
                 let began = Instant::now();
                 director.count();
-                // the kernel can have very many connections: counting takes a hundredth of the time at most
+                // The kernel can hold very many connections, so counting is limited to 1% of the
+                // time.
                 counting.reset_after(COUNTING.max(began.elapsed() * 100));
             }
             () = tokio::time::sleep(wait) => {}
@@ -136,19 +138,19 @@ struct Director {
     asker: Asker,
     answers: mpsc::UnboundedSender<Answered>,
     kernel: Kernel,
-    /// What the kernel does now.
+    /// The server table that was last applied to the kernel.
     table: Table,
-    /// Since when it does not do what it should, and why.
+    /// The time and message of the last kernel update, if it failed.
     trouble: Option<(Instant, String)>,
     servers: BTreeMap<String, Server>,
     connections: BTreeMap<Place, u64>,
     attributes: Attributes,
     handover: Handover,
-    /// The number of hosts that were known to answer echo requests at the last tick.
+    /// The number of hosts that were known to respond to pings at the last tick.
     echoing_count: usize,
-    /// The chain that drops the clients' connections.
+    /// A description of the firewall chain that drops client connections, if any.
     firewall: Option<String>,
-    /// Whether something has changed since the kernel was told.
+    /// `true` if the state has changed since the last kernel update.
     is_changed: bool,
 }
 
@@ -191,7 +193,7 @@ impl Director {
         settings.virtuals.iter().map(move |address| settings.probe(address, server))
     }
 
-    /// Begins to watch the servers of the settings.
+    /// Updates the monitor with the configured servers, and drops the state of removed servers.
     fn watch(&mut self) {
         let probes: BTreeSet<Probe> =
             self.settings.servers.iter().flat_map(|server| self.probes(server)).collect();
@@ -205,8 +207,8 @@ impl Director {
         self.is_changed = true;
     }
 
-    /// Says of servers that came while the director runs that nothing is known of them yet; of the others all nodes
-    /// believe that they are up, unless an attribute says otherwise.
+    /// Publishes the state "unknown" for servers that were added at run time. Other nodes would
+    /// otherwise assume that a server without an attribute is up.
     fn announce_new(&mut self) {
         let is_new = |server: &&crate::core::Server| {
             let mut probes = self.probes(server);
@@ -229,7 +231,7 @@ impl Director {
         }
     }
 
-    /// Takes over what the previous director has left.
+    /// Adopts the server states of the previous director.
     fn inherit(&mut self, Inherited { states, echoing }: &Inherited) {
         self.asker.echoing().extend(echoing);
         let mut down = Vec::new();
@@ -251,7 +253,7 @@ impl Director {
         }
     }
 
-    /// Tells the next director how the servers are.
+    /// Publishes the server states for the next director.
     fn publish(&self) {
         let states = self.settings.servers.iter().map(|server| {
             let healths: Vec<Health> =
@@ -284,14 +286,14 @@ impl Director {
 
     fn tick(&mut self) {
         self.handle(Event::Tick);
-        // A host can begin to answer echo requests without a change of its state.
+        // A host can start responding to pings without any change of its health.
         let count = self.asker.echoing().len();
         if std::mem::replace(&mut self.echoing_count, count) != count {
             self.publish();
         }
     }
 
-    /// Returns how long nothing needs to be done.
+    /// Returns the time until the next check or retry is due.
     fn wait(&self) -> Duration {
         let next = self.monitor.next().map(|next| Duration::from_millis(next.since(self.now())));
         let again = self.trouble.as_ref().map(|(since, _)| AGAIN.saturating_sub(since.elapsed()));
@@ -309,7 +311,7 @@ impl Director {
                     let (asker, answers) = (self.asker.clone(), self.answers.clone());
                     tokio::spawn(async move {
                         let answer = asker.ask(&probe).await;
-                        // without a receiver the process is about to end
+                        // The send fails only if the process is about to exit.
                         let _ended = answers.send((probe, answer));
                     });
                 }
@@ -321,7 +323,7 @@ impl Director {
                 (self.asker.clone(), self.answers.clone(), probes.to_vec());
             tokio::spawn(async move {
                 let tell = |probe, answer| {
-                    // as above
+                    // The send fails only if the process is about to exit.
                     let _ended = answers.send((probe, answer));
                 };
                 asker.connect(probes, tell).await;
@@ -329,7 +331,7 @@ impl Director {
         }
     }
 
-    /// Keeps, logs and tells how the servers behind a check are now.
+    /// Stores, logs and publishes the new state of the servers that a change affects.
     fn changed(&mut self, change: &Change) {
         self.is_changed = true;
         let why = match change.returns_in_ms {
@@ -367,7 +369,8 @@ impl Director {
         for name in still_down {
             let Some(server) = self.servers.get_mut(&name) else { continue };
             let former = std::mem::replace(&mut server.why, why.clone());
-            // Each new value is an alert, and the text of a failure can differ with each check.
+            // Each attribute update triggers an alert, and the failure text can differ with each
+            // check, so only significant changes are published.
             if former == INHERITED || former.starts_with(RETURNING) != why.starts_with(RETURNING) {
                 self.attributes.set(Server::attribute(&self.id, &name), server.value());
             }
@@ -387,7 +390,8 @@ impl Director {
         }
     }
 
-    /// Tells whether the number of connections decides who gets the next one.
+    /// Returns `true` if the director must count connections to emulate a least-connection
+    /// scheduler.
     fn counts(&self) -> bool {
         matches!(
             self.settings.scheduler,
@@ -406,18 +410,18 @@ impl Director {
         }
     }
 
-    /// Returns a pool whose weights make up for the connections that there are.
+    /// Returns a copy of `pool` with weights that even out the current connection counts.
     fn balanced(&self, pool: &Pool) -> Pool {
         let is_weighted = self.settings.scheduler == Scheduler::WeightedLeastConnections;
         let weight = |weight: &u32| if is_weighted { *weight } else { (*weight).min(1) };
         let weights = pool.servers.iter().map(|(place, value)| (*place, weight(value))).collect();
         let open: u64 = self.connections.values().sum();
-        // about as many as may come until they are counted again
+        // This estimates the number of new connections before the next count.
         let coming = 64 + open / 4;
         Pool { servers: least(&weights, &self.connections, coming), ..*pool }
     }
 
-    /// Makes the kernel do what the state of the servers asks for.
+    /// Updates the kernel if the server states have changed or a retry is due.
     async fn apply(&mut self) -> Result<(), String> {
         let is_due = match &self.trouble {
             None => self.is_changed,
@@ -444,7 +448,7 @@ impl Director {
         Ok(())
     }
 
-    /// Ends connections to servers that are no longer there, and tells about the quorum.
+    /// Closes the connections to removed servers, logs quorum changes, and runs the quorum hooks.
     fn after(&self, former: &Table) {
         let mut gone = Vec::new();
         for (address, pool) in former {
@@ -460,7 +464,7 @@ impl Director {
         }
         for (address, pool) in &self.table {
             let had_quorum = former.get(address).map(|pool| pool.has_quorum);
-            // that there is none yet is news only when there was one
+            // A lack of quorum at startup is not reported.
             if had_quorum == Some(pool.has_quorum) || (had_quorum.is_none() && !pool.has_quorum) {
                 continue;
             }
@@ -483,9 +487,9 @@ impl Director {
         }
     }
 
-    /// Answers a question; returns whether that was the last one.
+    /// Handles one request on the control socket. Returns `true` if the director must stop.
     async fn talk(&mut self, stream: UnixStream) -> bool {
-        /// Who asks has its question ready.
+        /// The timeout for client I/O. It is short because a client sends its request immediately.
         const PATIENCE: Duration = Duration::from_secs(2);
         let mut stream = BufReader::new(stream);
         let mut line = String::new();
@@ -501,7 +505,7 @@ impl Director {
         };
         let mut text = serde_json::to_vec(&answer).unwrap_or_default();
         text.push(b'\n');
-        // one who does not wait for the answer does not need it
+        // Errors are ignored, because a client that has disconnected does not need the response.
         let _unread = tokio::time::timeout(PATIENCE, stream.write_all(&text)).await;
         is_last
     }
@@ -523,7 +527,7 @@ impl Director {
                         self.id
                     );
                     self.is_changed = true;
-                    // what is wrong is in `trouble`
+                    // An error is stored in `last_error`.
                     let _tried = self.apply().await;
                 }
                 self.check_firewall().await;

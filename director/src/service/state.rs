@@ -1,10 +1,11 @@
-//! What is told of real servers: by the director itself, and by the node attributes that all nodes can read.
+//! The reported state of real servers, as returned by the director and stored in node attributes.
 
 use serde::{Deserialize, Serialize};
 
 use crate::core::Rates;
 
-/// Node attributes with the states of servers begin like this, then come the director's id and the server's name.
+/// The prefix of the node attributes that hold server states. The director's id and the server's
+/// name follow it.
 pub const ATTRIBUTE: &str = "director-";
 
 /// The advice for a firewall that drops the clients' connections.
@@ -16,33 +17,30 @@ pub fn firewall_attribute(director: &str) -> String {
     format!("{ATTRIBUTE}{director}-firewall")
 }
 
-/// How a server is.
+/// The reported health of a real server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum State {
-    /// It is well.
     Up,
-    /// It is not.
     Down,
-    /// It was added, and its first check has not ended.
+    /// The server was added, and its first check has not completed yet.
     Unknown,
 }
 
-/// A real server, as its director sees it.
+/// The status of a real server, as reported by its director.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Server {
-    /// Its address, with a port where it has its own.
+    /// The server's address, with the port if one is configured.
     pub name: String,
-    /// How it is.
     pub state: State,
-    /// Since when, as RFC 3339 has it.
+    /// The time of the last state change, in RFC 3339 format.
     pub since: String,
-    /// Why.
+    /// The reason for the state.
     pub why: String,
-    /// How many connections it has; none where they cannot be counted.
+    /// The number of open connections, or `None` if they cannot be counted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connections: Option<u64>,
-    /// What it gets in a second; none where the kernel does not estimate that.
+    /// The traffic rates, or `None` if the kernel does not estimate them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rates: Option<Rates>,
 }
@@ -53,7 +51,7 @@ impl Server {
         format!("{ATTRIBUTE}{director}-{server}")
     }
 
-    /// Returns the value of that attribute.
+    /// Returns the value of the node attribute for this server's state.
     pub fn value(&self) -> String {
         let state = match self.state {
             State::Up => "up",
@@ -63,7 +61,7 @@ impl Server {
         format!("{state} since {}: {}", self.since, self.why)
     }
 
-    /// Reads the value of an attribute.
+    /// Parses the value of a server's node attribute.
     pub fn from_value(name: &str, value: &str) -> Option<Self> {
         let (state, rest) = value.split_once(" since ")?;
         let (since, why) = rest.split_once(": ")?;

@@ -1,5 +1,5 @@
-//! A log file that several processes append to: made anew when somebody has moved it away, and
-//! moved away by ourselves when it has grown large.
+//! A log file that several processes append to. It is recreated if it was moved or deleted, and
+//! rotated when it grows too large.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
@@ -11,16 +11,13 @@ use tracing::Level;
 use super::queue::Sink;
 use crate::files::{self, Keeping};
 
-/// A file of this size gives its name to a new one.
+/// The size at which a log file is rotated.
 const SIZE_MAX: u64 = 16 << 20;
 
-/// Former files that are kept, as `NAME.1` (the newest) to `NAME.4`.
+/// The number of rotated files to keep, named `NAME.1` (the newest) to `NAME.4`.
 const FORMER_MAX: u32 = 4;
 
-/// Opens a log for appending, and makes it and its directory where there are none.
-///
-/// # Errors
-/// The file system refuses.
+/// Opens a log file for appending, creating the file and its directory if necessary.
 pub fn open(path: &Path, keeping: Keeping) -> io::Result<File> {
     let directory = path.parent().unwrap_or(Path::new("/"));
     let shared = keeping.mode & 0o070 != 0;
@@ -49,16 +46,17 @@ fn former(path: &Path, number: u32) -> PathBuf {
     name.into()
 }
 
-/// The file as a place for lines.
+/// A log sink that appends to a file.
 #[derive(Debug)]
 pub(super) struct LogFile {
     path: PathBuf,
     keeping: Keeping,
     size_max: u64,
-    /// Whether our own stderr is this file, too: then it goes along to a new one.
+    /// `true` if this process's stderr is the log file, and must therefore be redirected when the
+    /// file is reopened.
     takes_stderr: bool,
     file: Option<File>,
-    /// The last write ended within a line.
+    /// `true` if the last write ended in the middle of a line.
     torn: bool,
 }
 
@@ -68,7 +66,7 @@ impl LogFile {
         Self { path, keeping, size_max: SIZE_MAX, takes_stderr, file: None, torn: false }
     }
 
-    /// Returns the file that has the name now.
+    /// Returns the file that is currently at the log's path, rotating or reopening it if necessary.
     fn current(&mut self) -> io::Result<&mut File> {
         let named = fs::metadata(&self.path).ok().map(|named| (named.dev(), named.ino()));
         let held = self.file.as_ref().and_then(|file| file.metadata().ok());
@@ -76,7 +74,7 @@ impl LogFile {
         let is_full = held.is_some_and(|held| held.len() >= self.size_max && held.is_file());
         let must_open = if is_same { is_full && self.make_room().is_ok() } else { true };
         if must_open {
-            // the old one first: without a new one there is none to write to
+            // Close the old file first, so that it is not written to if opening the new one fails.
             self.file = None;
             self.torn = false;
         }
@@ -85,7 +83,7 @@ impl LogFile {
             None => {
                 let file = open(&self.path, self.keeping)?;
                 if self.takes_stderr {
-                    // what a child says belongs into the new file, too
+                    // Output that children write to stderr must go to the new file too.
                     nix::unistd::dup2_stderr(&file)?;
                 }
                 Ok(self.file.insert(file))
@@ -93,10 +91,11 @@ impl LogFile {
         }
     }
 
-    /// Moves the file and its predecessors on by one, unless another process is at it.
+    /// Rotates the log files, unless another process is already doing so.
     fn make_room(&self) -> io::Result<()> {
         let Some(file) = &self.file else { return Ok(()) };
-        // the lock is on what is moved: who gets it later finds another file under the name
+        // The lock is on the file that gets renamed. A process that locks it later finds a
+        // different file at the path and stops.
         file.try_lock()?;
         let named = fs::metadata(&self.path)?;
         if named.ino() != file.metadata()?.ino() {
@@ -124,7 +123,7 @@ impl Sink for LogFile {
         let written =
             if torn { file.write_all(&[b"\n", lines].concat()) } else { file.write_all(lines) };
         if written.is_err() {
-            // a disk that is full may have taken the beginning
+            // A full disk may have accepted part of the line.
             let grown = file.metadata().is_ok_and(|now| now.len() > began);
             self.torn |= grown;
         } else {
@@ -134,7 +133,7 @@ impl Sink for LogFile {
     }
 }
 
-/// Tells whether this process's stderr is a file.
+/// Returns `true` if this process's stderr is the file at `path`.
 pub(super) fn is_stderr(path: &Path) -> bool {
     let (Ok(named), Ok(stderr)) = (fs::metadata(path), nix::sys::stat::fstat(io::stderr())) else {
         return false;
@@ -161,7 +160,7 @@ mod tests {
         assert_eq!(fs::read_to_string(&path).unwrap(), "two\n");
         fs::remove_file(&path).unwrap();
         say(&mut log, "three");
-        // as logrotate does it with `copytruncate`
+        // This is what logrotate does with `copytruncate`.
         File::options().write(true).open(&path).unwrap().set_len(0).unwrap();
         say(&mut log, "four");
         assert_eq!(fs::read_to_string(&path).unwrap(), "four\n");

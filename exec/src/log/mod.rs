@@ -1,5 +1,5 @@
-//! One set-up of logging for all daemons. Nothing about a log can hold a daemon up or end it: each
-//! place that lines go to has a thread of its own, and what cannot be written is counted.
+//! The logging setup of all daemons. Logging never blocks or terminates a daemon: each sink has its
+//! own thread, and lines that cannot be written are counted and dropped.
 
 mod file;
 mod queue;
@@ -26,60 +26,60 @@ use crate::pacemaker::Settings;
 use queue::Queue;
 use time::LocalTime;
 
-/// What is logged, in the form of tracing's filters (`debug`, `info,membership=debug`).
+/// The environment variable that holds a `tracing` filter, such as `debug` or
+/// `info,membership=debug`.
 const FILTER_VARIABLE: &str = "SYSTOLE_LOG";
 
-/// Set by systemd for whose output it reads.
+/// The environment variable that systemd sets if a service's output is connected to the journal.
 const JOURNAL_VARIABLE: &str = "JOURNAL_STREAM";
 
-/// Lines about links, members and quorum have this target, or one below it: what corosync would
-/// have to say.
+/// The log target for links, membership and quorum, which corresponds to corosync's log.
 pub const MEMBERSHIP: &str = "membership";
 
-/// Where a program's own lines come from; libraries are not asked for details.
+/// The crates for which debug logging can be enabled. Third-party libraries stay at the info level.
 const OURS: [&str; 8] =
     ["node", "lrmd", "pcsd", "membership", "crmd", "exec", "agents", "director"];
 
-/// How long the end of a daemon waits for what it said last.
+/// The maximum time that an exiting daemon waits for each log sink to be flushed.
 const LAST_LINES_PATIENCE: Duration = Duration::from_secs(1);
 
-/// What a daemon logs, and where.
+/// The logging configuration of a daemon.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// Its name in the system's log.
+    /// The daemon's name in the system log.
     pub name: &'static str,
-    /// Its file; none for no file.
+    /// The log file, if any.
     pub file: Option<PathBuf>,
-    /// Who may read the file.
+    /// The owner and permissions of the log file.
     pub keeping: Keeping,
-    /// Whether stderr gets the lines, too, when it is something else than the file or the journal.
+    /// `true` to log to stderr as well, unless stderr is the log file or the journal.
     pub to_stderr: bool,
-    /// What the system's log gets: this level and worse ones; none for nothing.
+    /// The least severe level that is sent to the system log, or `None` to send nothing.
     pub to_system: Option<Level>,
-    /// The socket of the system's log where systemd does not read stderr.
+    /// The syslog socket, used if stderr is not connected to the journal.
     pub syslog: PathBuf,
-    /// Log details.
+    /// `true` to enable debug logging.
     pub debug: bool,
-    /// What is said of links, members and quorum.
+    /// The logging options for links, membership and quorum.
     pub membership: Membership,
 }
 
-/// Where lines about links, members and quorum go besides the daemon's own log.
+/// The logging options for messages about links, membership and quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Membership {
-    /// A file of their own.
+    /// An additional log file for these messages.
     pub file: Option<PathBuf>,
-    /// Whether its lines have a time.
+    /// `true` if the lines in `file` have timestamps.
     pub timestamps: bool,
-    /// Whether the system's log gets them.
+    /// `true` if these messages are also sent to the system log.
     pub to_system: bool,
-    /// Log their details.
+    /// `true` to enable debug logging for membership.
     pub debug: bool,
 }
 
 impl Setup {
-    /// The log that the cluster's daemons share. `aliases` are what Pacemaker calls the daemons
-    /// whose work this one does.
+    /// Returns the setup for the log file that the cluster daemons share. `aliases` are the names
+    /// of the Pacemaker daemons that this daemon replaces.
     pub fn shared(
         name: &'static str,
         aliases: &[&str],
@@ -105,10 +105,10 @@ impl Default for Membership {
     }
 }
 
-/// The places that lines go to, each with its name for people.
+/// The queue and display name of each log sink.
 static PLACES: Mutex<Vec<(String, Queue)>> = Mutex::new(Vec::new());
 
-/// Held by a daemon for as long as it logs; at the end its last words are written.
+/// A guard that flushes the log when dropped.
 #[derive(Debug)]
 #[must_use = "the last lines are written when this is dropped"]
 pub struct Log(());
@@ -125,7 +125,7 @@ fn places() -> std::sync::MutexGuard<'static, Vec<(String, Queue)>> {
     PLACES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Returns what keeps lines from being written now, a sentence for each place.
+/// Returns a message for each log sink that currently cannot be written.
 pub fn troubles() -> Vec<String> {
     let trouble = |(name, queue): &(String, Queue)| {
         let why = queue.trouble()?;
@@ -134,7 +134,7 @@ pub fn troubles() -> Vec<String> {
     places().iter().filter_map(trouble).collect()
 }
 
-/// Begins to log. What is wrong with a place or a setting is said in the others.
+/// Starts logging. Problems with a sink or a setting are logged to the remaining sinks.
 pub fn start(setup: &Setup) -> Log {
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
     let (filter, complaint) = filter(setup, variable(FILTER_VARIABLE).as_deref());
@@ -143,7 +143,8 @@ pub fn start(setup: &Setup) -> Log {
     let journal = system::journal_reads_stderr(variable(JOURNAL_VARIABLE).as_deref());
     let is_log = |file: &PathBuf| file::is_stderr(file);
     let mut main = Route::default();
-    // before the file is opened: it may not be there yet, and stderr no file at all
+    // This is checked before the file is opened. The file may not exist yet, and stderr may not be
+    // a file.
     let echoes = setup.to_stderr && !journal && !setup.file.as_ref().is_some_and(is_log);
     if let Some(path) = &setup.file {
         let file = file::LogFile::new(path.clone(), setup.keeping);
@@ -199,7 +200,7 @@ pub fn start(setup: &Setup) -> Log {
     if all.try_init().is_err() {
         tracing::debug!("this process logs already");
     }
-    // the usual one writes to stderr, which may hang
+    // The default panic hook writes to stderr, which may block.
     std::panic::set_hook(Box::new(|panic| {
         let trace = std::backtrace::Backtrace::capture();
         tracing::error!("{panic}\n{trace}");
@@ -214,7 +215,7 @@ fn is_of_membership(line: &Metadata<'_>) -> bool {
     line.target().split("::").next() == Some(MEMBERSHIP)
 }
 
-/// Returns what is logged, and what is wrong with what was asked for.
+/// Returns the log filter, and a warning if `wanted` is not a valid filter.
 fn filter(setup: &Setup, wanted: Option<&str>) -> (EnvFilter, Option<String>) {
     let mut directives = vec!["info".to_owned()];
     let detailed =
@@ -232,7 +233,7 @@ fn filter(setup: &Setup, wanted: Option<&str>) -> (EnvFilter, Option<String>) {
     }
 }
 
-/// Gives each line to all of its places.
+/// A writer that sends each line to several sinks.
 #[derive(Clone, Debug, Default)]
 struct Route(Vec<Queue>);
 

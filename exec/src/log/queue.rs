@@ -1,5 +1,5 @@
-//! Lines on their way to where they are written, by a thread of their own: whoever logs never waits
-//! for a disk, a pipe or a terminal, and never hears that one is full, closed or gone.
+//! A queue of log lines with its own writer thread. Callers never block on a disk, pipe or
+//! terminal, and never see write errors.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -9,17 +9,17 @@ use std::time::Duration;
 
 use tracing::Level;
 
-/// Lines that may wait, in bytes. More of them means that nothing has been written for long; what
-/// comes then is counted and left out.
+/// The maximum size of the queued lines, in bytes. It is only reached if the sink has been stuck
+/// for a long time. Further lines are counted and dropped.
 const WAITING_BYTES_MAX: usize = 4 << 20;
 
-/// Where lines go.
+/// A destination for log lines.
 pub(super) trait Sink: Send + 'static {
     /// Writes whole lines.
     fn write(&mut self, level: Level, lines: &[u8]) -> io::Result<()>;
 }
 
-/// The way to a thread that writes.
+/// A handle for sending lines to a writer thread.
 #[derive(Clone, Debug)]
 pub(super) struct Queue {
     lines: mpsc::Sender<Message>,
@@ -29,7 +29,7 @@ pub(super) struct Queue {
 #[derive(Debug, Default)]
 struct State {
     waiting_bytes: AtomicUsize,
-    /// Lines that came to nothing since the last one that was written.
+    /// The number of lines dropped since the last successful write.
     lost: AtomicU64,
     trouble: Mutex<Option<String>>,
 }
@@ -37,7 +37,7 @@ struct State {
 #[derive(Debug)]
 enum Message {
     Line(Level, Arc<[u8]>),
-    /// All lines before this one are written, or lost.
+    /// A request to acknowledge once all earlier lines have been written or dropped.
     Flush(mpsc::SyncSender<()>),
 }
 
@@ -51,7 +51,7 @@ impl Queue {
         Ok(Self { lines, state })
     }
 
-    /// Hands a line over, or leaves it out when too many wait.
+    /// Queues a line, or drops it if the queue is full.
     pub(super) fn push(&self, level: Level, line: Arc<[u8]>) {
         let length = line.len();
         let waiting = self.state.waiting_bytes.fetch_add(length, Ordering::Relaxed);
@@ -63,16 +63,16 @@ impl Queue {
         }
     }
 
-    /// Waits until all is written, but no longer than this.
+    /// Waits until all queued lines are written or `timeout` has elapsed.
     pub(super) fn flush(&self, patience: Duration) {
         let (done, written) = mpsc::sync_channel(1);
         if self.lines.send(Message::Flush(done)).is_ok() {
-            // who cannot write in time will not be waited for
+            // A sink that is too slow is abandoned.
             let _written = written.recv_timeout(patience);
         }
     }
 
-    /// Returns why nothing can be written now.
+    /// Returns the error of the last write, if it failed.
     pub(super) fn trouble(&self) -> Option<String> {
         self.state.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -92,7 +92,7 @@ impl<S: Sink> Writer<S> {
                     self.state.waiting_bytes.fetch_sub(line.len(), Ordering::Relaxed);
                 }
                 Message::Flush(done) => {
-                    // who asked may have stopped waiting
+                    // The caller of `flush` may have timed out.
                     let _told = done.try_send(());
                 }
             }
@@ -127,7 +127,7 @@ impl<S: Sink> Writer<S> {
 mod tests {
     use super::*;
 
-    /// Writes what it may, and waits before each line until it is let go.
+    /// A sink that blocks on each write until the test supplies its result.
     struct Gate {
         begun: mpsc::Sender<()>,
         go: mpsc::Receiver<io::Result<()>>,
@@ -136,7 +136,7 @@ mod tests {
 
     impl Sink for Gate {
         fn write(&mut self, _level: Level, lines: &[u8]) -> io::Result<()> {
-            // nobody listens after the first line
+            // The test only waits for the first notification.
             let _unheard = self.begun.send(());
             self.go.recv().unwrap()?;
             self.written.send(String::from_utf8(lines.to_vec()).unwrap()).unwrap();
@@ -152,7 +152,8 @@ mod tests {
         let long: Arc<[u8]> = vec![b'x'; WAITING_BYTES_MAX].into();
         queue.push(Level::INFO, Arc::clone(&long));
         beginning.recv().unwrap();
-        // the sink hangs: this one finds no room, and nobody is held up
+        // The sink is blocked and the queue is full, so this line is dropped without blocking the
+        // caller.
         queue.push(Level::INFO, long);
         queue.flush(Duration::from_millis(1));
         go.send(Ok(())).unwrap();

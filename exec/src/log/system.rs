@@ -1,4 +1,4 @@
-//! The system's log: the journal where systemd reads our stderr, else the socket of a syslog daemon.
+//! Log sinks for the systemd journal, stderr and syslog.
 
 use std::io::{self, Write as _};
 use std::os::unix::net::UnixDatagram;
@@ -10,10 +10,10 @@ use tracing::Level;
 
 use super::queue::Sink;
 
-/// `daemon`, which Pacemaker and corosync use as well (RFC 5424, 6.2.1).
+/// The syslog facility `daemon`, which Pacemaker and corosync also use (RFC 5424, 6.2.1).
 const FACILITY: u8 = 3;
 
-/// Returns the number that syslog has for a level.
+/// Returns the syslog severity of a level.
 fn severity(level: Level) -> u8 {
     match level {
         Level::ERROR => 3,
@@ -23,13 +23,14 @@ fn severity(level: Level) -> u8 {
     }
 }
 
-/// Tells whether systemd reads what this process writes to its stderr (systemd.exec(5)).
+/// Returns `true` if stderr is connected to the journal. `variable` is the value of
+/// `JOURNAL_STREAM`, see systemd.exec(5).
 pub(super) fn journal_reads_stderr(variable: Option<&str>) -> bool {
     let Ok(stderr) = nix::sys::stat::fstat(io::stderr()) else { return false };
     variable == Some(&format!("{}:{}", stderr.st_dev, stderr.st_ino))
 }
 
-/// The journal, which takes the level from the beginning of a line (sd-daemon(3)).
+/// A sink for the journal, which reads the level from a prefix on each line, see sd-daemon(3).
 #[derive(Debug)]
 pub(super) struct Journal;
 
@@ -41,7 +42,7 @@ impl Sink for Journal {
     }
 }
 
-/// Whoever reads stderr: a person, or a file that it was led to.
+/// A sink that writes lines to stderr unchanged.
 #[derive(Debug)]
 pub(super) struct Stderr;
 

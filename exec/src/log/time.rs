@@ -1,4 +1,4 @@
-//! The time at the beginning of a line.
+//! The timestamp of a log line.
 
 use std::fmt;
 
@@ -7,7 +7,8 @@ use jiff::tz::TimeZone;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
 
-/// Writes local time, which `pcs status` shows, too. With its offset the logs of nodes in other zones can be compared.
+/// Formats timestamps in local time, like `pcs status`. The UTC offset is included so that logs
+/// from different time zones can be compared.
 #[derive(Clone, Debug)]
 pub(super) struct LocalTime(pub(super) TimeZone);
 

@@ -1,4 +1,4 @@
-//! Alerts and who gets them.
+//! Imports crmsh alerts and their recipients.
 
 use super::objects::Object;
 use super::pair;
@@ -23,6 +23,7 @@ impl Target<'_> {
     }
 }
 
+/// Imports
 /// `alert ID PATH [attributes a=b] [meta a=b] [select nodes …] [to RECIPIENT [attributes a=b] [meta a=b]] …`.
 pub(super) fn create(object: &Object, plan: &mut Plan) {
     let (id, path) = (object.word(0), object.word(1));
@@ -59,7 +60,7 @@ pub(super) fn create(object: &Object, plan: &mut Plan) {
     }
 }
 
-/// Skips the kinds of events behind `select`, and the names of attributes in braces.
+/// Skips the event kinds after `select`, and any attribute names in braces.
 fn select<'a>(words: &mut std::iter::Peekable<impl Iterator<Item = &'a str>>) {
     const KINDS: [&str; 4] = ["nodes", "fencing", "resources", "attributes"];
     while words.next_if(|word| KINDS.contains(word)).is_some() {

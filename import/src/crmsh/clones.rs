@@ -1,4 +1,5 @@
-//! Constraints that name a resource inside a clone. Pacemaker let them count for the clone, pcs wants its name.
+//! Rewrites constraints that name a resource inside a clone. Pacemaker applies them to the clone,
+//! but pcs requires the clone's id.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +7,7 @@ use super::objects::Object;
 use super::pair;
 use crate::plan::{Kind, Plan};
 
-/// The clone or bundle that each resource is in, through its group where it has one.
+/// The clone or bundle that contains each resource, directly or through a group.
 #[derive(Debug)]
 pub(super) struct Clones(BTreeMap<String, String>);
 
@@ -35,12 +36,13 @@ impl Clones {
         Self(outer)
     }
 
-    /// Returns a constraint with clones instead of what is in them; none when it is about one clone alone.
+    /// Returns a constraint with each cloned resource replaced by its clone. Returns `None` if the
+    /// constraint then relates a clone only to itself.
     pub(super) fn named_in(&self, object: &Object, plan: &mut Plan) -> Option<Object> {
         let mut named = Object { words: Vec::new(), ..object.clone() };
         let mut said = BTreeSet::new();
         let mut resources = BTreeSet::new();
-        // behind the resources of a location stand a score and a node
+        // In a location constraint, the resources are followed by a score and a node.
         let last = match object.kind.as_str() {
             "location" if object.word(1).starts_with('{') => {
                 object.words.iter().position(|word| word.ends_with('}'))
@@ -69,7 +71,7 @@ impl Clones {
             let is_new = resources.insert(clone.map_or(name, String::as_str));
             named.words.push(match clone {
                 Some(clone) if is_new => word.replacen(name, clone, 1),
-                // two members of one clone are that clone once
+                // A clone is listed only once, even if the constraint names two of its members.
                 Some(_) => word.replacen(core, "", 1),
                 None => word.clone(),
             });

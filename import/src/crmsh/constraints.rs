@@ -1,4 +1,4 @@
-//! Constraints: where, with what and in which order resources run.
+//! Imports crmsh location, colocation, order and ticket constraints.
 
 use super::groups::Groups;
 use super::objects::Object;
@@ -6,17 +6,17 @@ use super::resources::role;
 use super::{pair, rules};
 use crate::plan::{Command, Kind, Plan, quote};
 
-/// Resources that stand together, with a role or an action.
+/// A resource set whose members share a role or an action.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Set {
     resources: Vec<String>,
-    /// What stands behind the colon of each.
+    /// The role or action after the colon of each resource.
     mark: String,
-    /// `(`: in any order, `[`: one is enough.
+    /// The opening bracket: `(` for an unordered set, or `[` if one member is enough.
     bracket: Option<char>,
 }
 
-/// Creates a constraint.
+/// Adds the commands that create a constraint.
 pub(super) fn create(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     if object.words.len() < 3 {
         let text = format!("{} '{}' names too little", object.kind, object.word(0));
@@ -31,7 +31,7 @@ pub(super) fn create(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     }
 }
 
-/// Returns a score as pcs has it; none when the word is no score.
+/// Converts a crmsh score to pcs syntax. Returns `None` if the word is not a score.
 pub(super) fn score(word: &str) -> Option<String> {
     let lower = word.to_lowercase();
     let (sign, number) = match lower.strip_prefix('-') {
@@ -44,7 +44,7 @@ pub(super) fn score(word: &str) -> Option<String> {
     }
 }
 
-/// Splits words into sets and options; brackets may stick to the names.
+/// Splits words into resource sets and options. Brackets may be attached to the names.
 fn sets<'a>(words: impl Iterator<Item = &'a String>) -> (Vec<Set>, Vec<(&'a str, &'a str)>) {
     let mut sets: Vec<Set> = Vec::new();
     let mut options = Vec::new();
@@ -85,7 +85,7 @@ fn sets<'a>(words: impl Iterator<Item = &'a String>) -> (Vec<Set>, Vec<(&'a str,
     (sets, options)
 }
 
-/// Returns both resources with their marks, if there are just two and no brackets.
+/// Returns both resources with their role or action, if there are exactly two and no brackets.
 fn two(sets: &[Set]) -> Option<[(&str, &str); 2]> {
     if sets.iter().any(|set| set.bracket.is_some()) {
         return None;
@@ -97,7 +97,8 @@ fn two(sets: &[Set]) -> Option<[(&str, &str); 2]> {
     all.try_into().ok()
 }
 
-/// Adds sets to a command; `mark` is the option that the marks are.
+/// Appends resource sets to a command. `mark` is the option name for each set's suffix, `role` or
+/// `action`.
 fn add_sets(mut command: Command, sets: &[Set], mark: &str) -> Command {
     for set in sets {
         command = command.word("set").words(&set.resources);
@@ -162,7 +163,7 @@ fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     let mut command = match two(&sets) {
         Some([(first, first_action), (second, second_action)]) => {
             let first_action = if first_action.is_empty() { "start" } else { first_action };
-            // as in the schema, the second action defaults to the first one
+            // As in the schema, the second action defaults to the first.
             let second_action = if second_action.is_empty() { first_action } else { second_action };
             Command::new("constraint order").words([
                 first_action,
@@ -227,7 +228,7 @@ fn location(object: &Object, plan: &mut Plan) {
     }
     let mut options = Vec::new();
     while let Some((name, value)) = words.peek().and_then(|word| pair(word)) {
-        // every resource that runs is started
+        // `role=Started` is redundant, because it applies to every running resource.
         if name != "role" || role(value) != "Started" {
             options.push((name, if name == "role" { role(value) } else { value }));
         }
@@ -254,7 +255,7 @@ fn location(object: &Object, plan: &mut Plan) {
             plan.say(Kind::Unread, &object.place, text);
             return;
         };
-        // pcs has roles in rules only
+        // pcs supports roles only in location rules.
         if options.iter().any(|(name, _)| *name == "role") {
             plan.run(
                 Command::new("constraint location")

@@ -1,4 +1,4 @@
-//! Fence devices in groups and clones, which crmsh allows and pcs refuses.
+//! Handles fence devices in groups and clones, which crmsh allows but pcs rejects.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,21 +10,21 @@ use crate::plan::{Kind, Plan};
 /// The fence devices that were taken out of groups and clones.
 #[derive(Debug, Default)]
 pub(super) struct FreedDevices {
-    /// The devices that each group or clone had.
+    /// The devices that each group or clone contained.
     devices: BTreeMap<String, Vec<String>>,
-    /// The groups and clones that had nothing else.
+    /// The groups and clones that were removed because they contained only fence devices.
     dissolved: BTreeSet<String>,
     /// The dissolved clones and their members, and the devices of other clones.
     cloned: BTreeSet<String>,
 }
 
 impl FreedDevices {
-    /// Takes fence devices out of groups and clones. Each device inherits the target role.
+    /// Takes fence devices out of groups and clones. Each device inherits its parent's target role.
     pub(super) fn take_from(objects: &mut Vec<Object>, plan: &mut Plan) -> Self {
         let is_device =
             |object: &Object| object.kind == "primitive" && object.word(1).starts_with("stonith:");
         let ids = objects.iter().filter(|object| is_device(object));
-        // the devices in each resource that has no parent yet
+        // This maps each resource that has no parent yet to the devices that it contains.
         let mut inside: BTreeMap<String, Vec<String>> = ids
             .map(|device| (device.word(0).to_owned(), vec![device.word(0).to_owned()]))
             .collect();
@@ -78,7 +78,8 @@ impl FreedDevices {
         freed
     }
 
-    /// Returns the resources that replace a name: the devices of a dissolved group or clone, or else the name.
+    /// Returns the devices of a dissolved group or clone, or the name itself for any other
+    /// resource.
     pub(super) fn replacing<'a>(&'a self, name: &'a str) -> Vec<&'a str> {
         match self.devices.get(name).filter(|_| self.dissolved.contains(name)) {
             Some(devices) => devices.iter().map(String::as_str).collect(),
@@ -86,13 +87,14 @@ impl FreedDevices {
         }
     }
 
-    /// Returns a constraint with the devices in the place of their group or clone; none if that changes its meaning.
+    /// Returns a constraint with each dissolved group or clone replaced by its devices. Returns
+    /// `None` if that would change the constraint's meaning.
     pub(super) fn named_in(&self, object: Object, plan: &mut Plan) -> Option<Object> {
         if object.kind == "location" {
             return Some(self.location(object));
         }
         let (mut words, mut seen) = (Vec::new(), BTreeSet::new());
-        // only an order can have a resource right behind its id
+        // Only an order constraint can have a resource directly after its id.
         let first = if object.kind == "order" { 1 } else { 2 };
         for (at, word) in object.words.iter().enumerate() {
             let core = word.trim_matches(BRACKETS);
@@ -122,7 +124,7 @@ impl FreedDevices {
         Some(Object { words, ..object })
     }
 
-    /// Adds the devices of each group or clone to the resources of a location.
+    /// Extends a location constraint on a group or clone to the devices that were taken out of it.
     fn location(&self, object: Object) -> Object {
         let last = match object.word(1).starts_with('{') {
             true => object.words.iter().position(|word| word.ends_with('}')),

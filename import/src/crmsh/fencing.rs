@@ -1,4 +1,4 @@
-//! Fence devices and their levels.
+//! Imports crmsh fence devices and fencing levels.
 
 use super::objects::Object;
 use super::resources::Primitive;
@@ -6,10 +6,11 @@ use crate::plan::{Command, Kind, Plan};
 
 type Pairs = Vec<(String, String)>;
 
-/// Parameters by their old and new names.
+/// Pairs of old and new parameter names. An empty new name means that there is no equivalent.
 type Renamed = &'static [(&'static str, &'static str)];
 
-/// Plugins of cluster-glue that have a fence agent with the same means: names of parameters then and now.
+/// The cluster-glue plugins that have an equivalent fence agent, with that agent and the renamed
+/// parameters.
 const PLUGINS: &[(&str, &str, Renamed)] = &[
     (
         "external/ipmi",
@@ -26,7 +27,8 @@ const PLUGINS: &[(&str, &str, Renamed)] = &[
     ("external/sbd", "fence_sbd", &[("sbd_device", "devices")]),
 ];
 
-/// Returns the fence agent and its parameters; none when there is no such agent.
+/// Returns the fence agent and parameters for a device. Returns `None` and adds a remark if the
+/// device cannot be converted.
 pub(super) fn device(
     agent: &str,
     primitive: &Primitive,
@@ -78,7 +80,8 @@ pub(super) fn device(
     Some(((*fence_agent).to_owned(), params))
 }
 
-/// `fencing_topology [NODE:] f1,f2 f3 …`: level 1 is f1 and f2, level 2 is f3.
+/// Imports `fencing_topology [NODE:] f1,f2 f3 …`. In this example, level 1 is `f1` and `f2`, and
+/// level 2 is `f3`.
 pub(super) fn levels(object: &Object, plan: &mut Plan) {
     let mut target = "regexp%.*".to_owned();
     let mut level = 0;

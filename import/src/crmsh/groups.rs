@@ -1,11 +1,11 @@
-//! Orders inside a group, which crmsh allows and pcs refuses.
+//! Detects order constraints between members of one group, which crmsh allows but pcs rejects.
 
 use std::collections::BTreeMap;
 
 use super::objects::Object;
 use super::pair;
 
-/// The members of groups that start in their order, each with its group and its position.
+/// The group and position of each member of an ordered group.
 #[derive(Debug)]
 pub(super) struct Groups<'a>(BTreeMap<&'a str, (&'a str, usize)>);
 
@@ -22,7 +22,7 @@ impl<'a> Groups<'a> {
         Self(members.collect())
     }
 
-    /// Returns the group that starts `first` before `then`.
+    /// Returns the group that already starts `first` before `then`, if any.
     pub(super) fn ordering(&self, first: &str, then: &str) -> Option<&str> {
         let ((group, before), (other, after)) = (self.0.get(first)?, self.0.get(then)?);
         (group == other && before < after).then_some(group)

@@ -1,4 +1,4 @@
-//! The text of `crm configure show`: the configuration of a Pacemaker cluster in the words of crmsh.
+//! Imports a Pacemaker configuration in crmsh syntax, as printed by `crm configure show`.
 
 mod alerts;
 mod clones;
@@ -20,10 +20,10 @@ use crate::plan::{Command, Kind, Plan, quote};
 use crate::{File, Format};
 use objects::Object;
 
-/// The kinds of constraints.
+/// The keywords that start a constraint.
 const CONSTRAINTS: [&str; 5] = ["location", "colocation", "collocation", "order", "rsc_ticket"];
 
-/// Imports each text.
+/// Imports all files in crmsh format.
 pub(crate) fn import(files: &[File], plan: &mut Plan) {
     for file in files.iter().filter(|file| file.format == Format::Crmsh) {
         let mut objects = objects::read(file, plan);
@@ -38,7 +38,7 @@ pub(crate) fn import(files: &[File], plan: &mut Plan) {
             }
         };
         each(&["property", "rsc_defaults", "op_defaults"], plan, &settings::set);
-        // an object may name one that stands below it
+        // Objects are imported by kind, because one may refer to another that is defined later.
         each(&["xml"], plan, &xml::create_resource);
         resources::create(&objects, plan);
         each(&["node"], plan, &node);
@@ -75,12 +75,13 @@ fn pair(word: &str) -> Option<(&str, &str)> {
     word.split_once('=').filter(|(name, _)| !name.is_empty())
 }
 
-/// Says whether a word is the id or the score in front of a set of values, as in `ID:`.
+/// Returns `true` if a word is the `ID:` or `SCORE:` label in front of a set of values.
 fn is_label(word: &str) -> bool {
     word.ends_with(':') && !word.contains('=')
 }
 
-/// `node [ID:] NAME[:KIND] [attributes a=b…] [utilization a=b…]`: its attributes; members come from the cluster.
+/// Imports the attributes from `node [ID:] NAME[:KIND] [attributes a=b…] [utilization a=b…]`. The
+/// node itself is not added to the cluster.
 fn node(object: &Object, plan: &mut Plan) {
     let mut words = object.words.iter().filter(|word| !word.starts_with("$id=") && !is_label(word));
     let Some(name) = words.next() else { return };

@@ -1,11 +1,11 @@
-//! The text of `crm configure show` as objects, each with its words.
+//! Splits the output of `crm configure show` into objects and their words.
 
 use crate::File;
 use crate::limits::{LINE_BYTES_MAX, long_line};
 use crate::plan::{Kind, Place, Plan};
 use crate::text::shell_words;
 
-/// Words with which an object begins.
+/// The keywords that start an object or a shell command.
 pub(super) const OBJECTS: [&str; 33] = [
     "node",
     "primitive",
@@ -42,7 +42,7 @@ pub(super) const OBJECTS: [&str; 33] = [
     "verify",
 ];
 
-/// Words that only continue an object.
+/// The keywords that can only continue an object.
 const CONTINUE: [&str; 11] = [
     "params",
     "meta",
@@ -57,7 +57,7 @@ const CONTINUE: [&str; 11] = [
     "storage",
 ];
 
-/// An object.
+/// One crmsh statement: its kind and the words that follow.
 #[derive(Clone, Debug)]
 pub(super) struct Object {
     pub(super) place: Place,
@@ -66,7 +66,7 @@ pub(super) struct Object {
 }
 
 impl Object {
-    /// Returns a word behind the kind; empty when there is none.
+    /// Returns the word at this index after the kind, or an empty string if there is none.
     pub(super) fn word(&self, number: usize) -> &str {
         self.words.get(number).map_or("", String::as_str)
     }
@@ -80,14 +80,15 @@ impl Object {
     }
 }
 
-/// Reads a file.
+/// Parses a file into objects.
 pub(super) fn read(file: &File, plan: &mut Plan) -> Vec<Object> {
     let mut joined: Vec<(Place, String)> = Vec::new();
     let mut continues = false;
     for line in &file.lines {
         let place = file.place(line.number);
         let mut text = without_prompt(&line.text).trim().to_owned();
-        // a blank line or a remark inside an object broke it; it is read past here
+        // Blank lines and comments are skipped even inside an object, where crmsh would have ended
+        // the object.
         if text.is_empty() || text.starts_with('#') {
             continue;
         }
@@ -115,15 +116,15 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Vec<Object> {
     joined.into_iter().filter_map(|(place, text)| object(place, &text, plan)).collect()
 }
 
-/// Says whether all quotes of a text are closed.
+/// Returns `true` if all quotes in a text are closed.
 fn is_closed(text: &str) -> bool {
     text.matches('"').count().is_multiple_of(2) && text.matches('\'').count().is_multiple_of(2)
 }
 
-/// Returns a line without the prompt of crmsh, and without the words that lead to its level `configure`.
+/// Strips the crmsh prompt and a leading `crm configure` from a line.
 pub(crate) fn without_prompt(line: &str) -> &str {
     let line = line.trim_start();
-    // the prompt for the rest of an object
+    // `>` is the prompt for a continuation line.
     let line = line.strip_prefix('>').unwrap_or(line).trim_start();
     let prompt = line.strip_prefix("crm(").and_then(|rest| rest.split_once("# "));
     let line = prompt.map_or(line, |(_, rest)| rest);
@@ -157,7 +158,7 @@ fn object(place: Place, text: &str, plan: &mut Plan) -> Option<Object> {
     (!is_command).then(|| Object { place, kind: kind.to_owned(), words })
 }
 
-/// Closes the gaps of `a = b`.
+/// Joins the words of `a = b` into `a=b`.
 fn closed_up(words: Vec<String>) -> Vec<String> {
     let mut closed: Vec<String> = Vec::new();
     for word in words {

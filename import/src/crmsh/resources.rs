@@ -1,4 +1,4 @@
-//! Primitives, templates, groups, clones and bundles.
+//! Imports crmsh primitives, templates, groups, clones and bundles.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use crate::plan::{Command, Kind, Place, Plan, quote};
 
 type Pairs = Vec<(String, String)>;
 
-/// Options of an operation that pcs has.
+/// The operation options that pcs supports.
 const OPERATION: [&str; 10] = [
     "interval",
     "timeout",
@@ -36,7 +36,7 @@ pub(super) struct Primitive {
     operations: Vec<(String, Pairs)>,
 }
 
-/// Creates all resources: those that are in others first.
+/// Creates all resources. Members are created before their group or clone.
 pub(super) fn create(objects: &[Object], plan: &mut Plan) {
     let of = |kinds: &'static [&'static str]| {
         objects.iter().filter(|object| kinds.contains(&object.kind.as_str()))
@@ -105,30 +105,31 @@ fn describe(object: &Object, plan: &mut Plan) {
     }
 }
 
-/// Returns the name that a meta attribute has today.
+/// Converts a legacy meta attribute name to the current one.
 fn modern(name: &str) -> String {
     match name {
         "master-max" => "promoted-max".to_owned(),
         "master-node-max" => "promoted-node-max".to_owned(),
-        // underscores were allowed once
+        // Old versions allowed underscores in place of hyphens.
         name if name.contains('_') && !name.starts_with('_') => name.replace('_', "-"),
         name => name.to_owned(),
     }
 }
 
-/// Returns a meta attribute with today's names.
+/// Converts the legacy name and role value of a meta attribute to the current ones.
 fn meta_attribute(name: &str, value: &str) -> (String, String) {
     let name = modern(name);
     let value = if name == "target-role" { role(value) } else { value };
     (name, value.to_owned())
 }
 
-/// Returns the name in `$ID:NAME` or `$NAME`, with which crmsh gives a value an id.
+/// Returns the `NAME` part of `$ID:NAME` or `$NAME`, which is crmsh's syntax for giving a value an
+/// id.
 fn without_id(name: &str) -> &str {
     name.strip_prefix('$').map_or(name, |rest| rest.split_once(':').map_or(rest, |(_, name)| name))
 }
 
-/// Returns the name that a role has today.
+/// Converts a role name to its current spelling, such as `Master` to `Promoted`.
 pub(super) fn role(name: &str) -> &str {
     match name.to_lowercase().as_str() {
         "master" | "promoted" => "Promoted",
@@ -167,7 +168,7 @@ fn members_and_meta(object: &Object, plan: &mut Plan) -> (Vec<String>, Pairs) {
     (members, meta)
 }
 
-/// Reads a primitive; what its template says holds where it says nothing.
+/// Parses a primitive. Its template, if any, supplies the defaults.
 fn primitive(
     object: &Object,
     templates: &BTreeMap<String, Primitive>,
@@ -200,7 +201,7 @@ fn primitive(
                 let name = words.next().cloned().unwrap_or_default();
                 own_operations.push((name, Vec::new()));
             }
-            // parameters and options of the operation above
+            // These keywords introduce more values for the preceding operation.
             ("op_params" | "op_meta", _) => section = "op",
             ("rule", _) => {
                 let text = format!(
@@ -263,7 +264,7 @@ fn set(pairs: &mut Pairs, name: &str, value: &str) {
     pairs.push((name.to_owned(), value.to_owned()));
 }
 
-/// Returns an agent with its class and provider.
+/// Returns an agent's full name, with class and provider.
 fn full_name(agent: &str, place: &Place, plan: &mut Plan) -> String {
     if agent.contains("::") {
         let plain = agent.replace("::", ":");
@@ -325,7 +326,7 @@ impl Primitive {
     }
 }
 
-/// `monitor R[:ROLE] INTERVAL[:TIMEOUT]`.
+/// Parses `monitor R[:ROLE] INTERVAL[:TIMEOUT]` into an operation.
 fn monitor(object: &Object, plan: &mut Plan) -> (String, Pairs) {
     let (_, of_role) = object.word(0).split_once(':').unwrap_or_default();
     for word in object.words.iter().skip(2) {
@@ -338,7 +339,7 @@ fn monitor(object: &Object, plan: &mut Plan) -> (String, Pairs) {
     ("monitor".to_owned(), options)
 }
 
-/// Creates a bundle; returns the resource in it and its id.
+/// Creates a bundle. If it contains a primitive, returns the ids of the primitive and the bundle.
 fn bundle(object: &Object, plan: &mut Plan) -> Option<(String, String)> {
     plan.at(&object.place);
     let id = object.word(0);

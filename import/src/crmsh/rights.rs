@@ -1,11 +1,12 @@
-//! Who may read and write what.
+//! Imports crmsh ACL roles, users and groups.
 
 use super::objects::Object;
 use crate::plan::{Command, Kind, Plan};
 
 const RIGHTS: [&str; 3] = ["read", "write", "deny"];
 
-/// `user U role:R`, `acl_target U R`, or `user U read … write …`, which becomes a role of its own.
+/// Imports `user U role:R`, `acl_target U R`, or `user U read … write …`. Inline permissions become
+/// a separate role.
 pub(super) fn user(object: &Object, plan: &mut Plan) {
     let id = object.word(0);
     let kind = if object.kind == "acl_group" { "acl group create" } else { "acl user create" };
@@ -20,7 +21,7 @@ pub(super) fn user(object: &Object, plan: &mut Plan) {
     plan.run(command.words(roles));
 }
 
-/// `role R read xpath:"…" write ref:ID …`.
+/// Imports `role R read xpath:"…" write ref:ID …`.
 pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
     let mut command = Command::new("acl role create").word(id);
     let mut words = object.words.iter().skip(1);

@@ -1,11 +1,11 @@
-//! Rules of crmsh in the words of pcs.
+//! Converts crmsh rules to pcs syntax.
 
 use super::constraints::score;
 use super::objects::Object;
 use super::resources::role;
 use crate::plan::{Command, Kind, Plan};
 
-/// Creates a location constraint with rules. A further rule gets a constraint of its own.
+/// Creates one location constraint for each rule of a crmsh location.
 pub(super) fn location(
     object: &Object,
     id: &str,
@@ -46,7 +46,7 @@ pub(super) fn location(
     }
 }
 
-/// Writes an expression as pcs reads it.
+/// Converts a rule expression to pcs syntax. Returns `None` if it is not understood.
 fn expression(words: &[&str]) -> Option<String> {
     let mut parts: Vec<String> = Vec::new();
     let mut rest = words.iter().copied().peekable();
@@ -56,7 +56,7 @@ fn expression(words: &[&str]) -> Option<String> {
             "defined" | "not_defined" => parts.push(format!("{word} {}", rest.next()?)),
             "date" => parts.push(date(&mut rest)?),
             attribute => {
-                // the type stands before the comparison: number:lte
+                // crmsh puts the type before the operator, as in `number:lte`.
                 let comparison = rest.next()?;
                 let (kind, operation) = comparison.split_once(':').unwrap_or(("", comparison));
                 if !["lt", "gt", "lte", "gte", "eq", "ne"].contains(&operation) {
@@ -70,7 +70,7 @@ fn expression(words: &[&str]) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(" "))
 }
 
-/// Writes a value with blanks or brackets as one word of a rule.
+/// Quotes a rule value if it is empty or contains whitespace, parentheses or quotes.
 fn quoted(value: &str) -> String {
     let is_plain = |c: char| !c.is_whitespace() && !matches!(c, '(' | ')' | '"' | '\'');
     match value.contains('"') {
@@ -80,7 +80,7 @@ fn quoted(value: &str) -> String {
     }
 }
 
-/// Writes a time as one word.
+/// Joins a date and a time with `T`, so that they form one word.
 fn time(text: &str) -> String {
     text.trim().replacen(' ', "T", 1)
 }
@@ -133,7 +133,7 @@ mod tests {
             let words: Vec<&str> = crm.split(' ').collect();
             assert_eq!(expression(&words).as_deref(), Some(pcs));
         }
-        // words that were quoted
+        // These values were quoted in the input.
         for (words, pcs) in [
             (["site", "eq", "a b"], "site eq \"a b\""),
             (["site", "eq", "say \"a\""], "site eq 'say \"a\"'"),

@@ -1,4 +1,4 @@
-//! Properties of the cluster, and defaults of resources and operations.
+//! Imports crmsh cluster properties, resource defaults and operation defaults.
 
 use cib::upgrade::{Fate, fate_of_option};
 
@@ -6,7 +6,7 @@ use super::objects::Object;
 use super::{is_label, pair};
 use crate::plan::{Command, Kind, Plan};
 
-/// Properties that the cluster sets by itself.
+/// The properties that the cluster sets by itself.
 const OWN: [&str; 7] = [
     "dc-version",
     "cluster-infrastructure",
@@ -21,7 +21,7 @@ const PROPERTY: &str = "property set";
 const OF_RESOURCES: &str = "resource defaults update";
 const OF_OPERATIONS: &str = "resource op defaults update";
 
-/// Sets what an object `property`, `rsc_defaults` or `op_defaults` says, under the names of today.
+/// Imports a `property`, `rsc_defaults` or `op_defaults` object, converting legacy names.
 pub(super) fn set(object: &Object, plan: &mut Plan) {
     let mut settings: Vec<(&str, &str, &str)> = Vec::new();
     for word in &object.words {
@@ -58,7 +58,8 @@ pub(super) fn set(object: &Object, plan: &mut Plan) {
     }
 }
 
-/// Returns the command for a property, with its name of today; none where there is no such property any more.
+/// Returns the pcs command, current name and value for a property. Returns `None` if the property
+/// is obsolete or set by the cluster.
 fn property<'a>(
     name: &'a str,
     value: &'a str,

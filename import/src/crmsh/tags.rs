@@ -1,4 +1,5 @@
-//! Constraints that name a tag or a template. pcs takes only resources, so the members are written out.
+//! Expands tags and templates in constraints to their members, because pcs accepts only resources
+//! there.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +31,8 @@ impl<'a> Tags<'a> {
         Self(members)
     }
 
-    /// Returns a constraint with members in the place of each tag; none if it becomes too long.
+    /// Returns a constraint with each tag replaced by its members, or `None` if the result is too
+    /// long.
     pub(super) fn written_out(&self, object: &Object, plan: &mut Plan) -> Option<Object> {
         let is_resource = |at: usize| {
             let word = object.word(at);

@@ -1,4 +1,5 @@
-//! Objects that crmsh shows in XML. `cibadmin` adds resources and constraints as they are written.
+//! Imports objects that crmsh prints as raw XML. Resources and constraints are passed to `cibadmin`
+//! unchanged.
 
 use cib::Element;
 
@@ -8,7 +9,7 @@ use crate::plan::{Command, Kind, Plan};
 const RESOURCES: [&str; 5] = ["primitive", "template", "group", "clone", "bundle"];
 const CONSTRAINTS: [&str; 4] = ["rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket"];
 
-/// Says whether an element is a resource that has all its members in it.
+/// Returns `true` if an element is a resource whose members are all defined inline.
 fn is_whole_resource(element: &Element) -> bool {
     RESOURCES.contains(&element.name())
         && element.descendants().all(|inner| inner.name() != "crmsh-ref")

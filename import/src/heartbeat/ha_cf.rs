@@ -1,4 +1,4 @@
-//! ha.cf: nodes, links and times.
+//! Parses Heartbeat's ha.cf, which defines the nodes, links and timeouts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use crate::service::{is_host, milliseconds};
 use crate::text::without_comment;
 use crate::{File, Format};
 
-/// Directives with a meaning here.
+/// The directives that the import interprets.
 const READ: [&str; 23] = [
     "node",
     "autojoin",
@@ -34,7 +34,7 @@ const READ: [&str; 23] = [
     "hbaping",
 ];
 
-/// Directives that need nothing here, with the reason.
+/// The directives that are not needed and are skipped, with the reason.
 const LEFT: [(&str, &str); 23] = [
     ("keepalive", "follows from the token"),
     ("warntime", "late heartbeats are logged by themselves"),
@@ -61,7 +61,7 @@ const LEFT: [(&str, &str); 23] = [
     ("apiauth", "'pcs acl' says who may do what"),
 ];
 
-/// All directives.
+/// All known directives.
 pub(crate) const KNOWN: [&str; 46] = known();
 
 const fn known() -> [&'static str; 46] {
@@ -80,7 +80,7 @@ const fn known() -> [&'static str; 46] {
     all
 }
 
-/// Directives with one value. A later line replaces an earlier one.
+/// The directives with a single value. A later line overrides an earlier one.
 const SINGLE: [&str; 9] = [
     "auto_failback",
     "nice_failback",
@@ -93,10 +93,10 @@ const SINGLE: [&str; 9] = [
     "deadping",
 ];
 
-/// More nodes than a cluster can have.
+/// The maximum number of nodes to read, which is more than a cluster supports.
 const NODES_MAX: usize = 256;
 
-/// Hosts outside the cluster that are pinged.
+/// A list of hosts outside the cluster that Heartbeat pings.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ping {
     pub(crate) place: Place,
@@ -105,14 +105,14 @@ pub(crate) struct Ping {
 }
 
 impl Ping {
-    /// Adds the hosts that are new: the files of all nodes name the same hosts.
+    /// Adds hosts, skipping duplicates because every node's file lists the same hosts.
     fn add(&mut self, hosts: &[&str]) {
         let new = hosts.iter().filter(|host| self.known.insert((**host).to_owned()));
         self.hosts.extend(new.map(|host| (*host).to_owned()));
     }
 }
 
-/// What ha.cf says.
+/// The settings from ha.cf.
 #[derive(Clone, Debug)]
 pub(crate) struct HaCf {
     pub(crate) place: Place,
@@ -121,22 +121,22 @@ pub(crate) struct HaCf {
     pub(crate) links: Vec<(Place, String)>,
     pub(crate) deadtime_ms: Option<u64>,
     pub(crate) initdead_ms: Option<u64>,
-    /// Whether resources return to the node that haresources names.
+    /// `true` if resources fail back to the node named in haresources.
     pub(crate) returns: bool,
     pub(crate) pings: Option<Ping>,
     pub(crate) ping_groups: BTreeMap<String, Ping>,
     pub(crate) dampen_ms: Option<u64>,
     pub(crate) deadping: Option<Place>,
-    /// Whether ipfail or pingd moves resources.
+    /// `true` if ipfail or pingd moves resources based on connectivity.
     pub(crate) counts_hosts: bool,
     pub(crate) multiplier: Option<u32>,
     pub(crate) has_fencing: bool,
     pub(crate) uses_pacemaker: bool,
-    /// The last value of each directive of [`SINGLE`], with its line.
+    /// The last value and location of each directive in [`SINGLE`].
     values: BTreeMap<&'static str, (String, Place)>,
 }
 
-/// Reads all ha.cf; those of several nodes are one.
+/// Reads and merges the ha.cf files of all nodes. Returns `None` if there are none.
 pub(crate) fn read(files: &[File], plan: &mut Plan) -> Option<HaCf> {
     let mut all = files.iter().filter(|file| file.format == Format::HaCf).peekable();
     let first = all.peek()?;
@@ -344,7 +344,7 @@ impl HaCf {
     }
 }
 
-/// Returns the values of a directive without a remark that has no `#`.
+/// Returns the values of a directive, without any trailing comment that lacks its `#`.
 fn without_remark<'a>(
     directive: &str,
     values: &'a [&'a str],
@@ -370,7 +370,7 @@ fn without_remark<'a>(
     values
 }
 
-/// Returns the directive that is meant.
+/// Resolves a directive name, correcting typos.
 fn directive(written: &str, place: &Place, plan: &mut Plan) -> Option<&'static str> {
     if let Some(known) = KNOWN.iter().find(|known| **known == written) {
         return Some(known);
@@ -383,7 +383,7 @@ fn directive(written: &str, place: &Place, plan: &mut Plan) -> Option<&'static s
     near
 }
 
-/// Reads a time. Remarks behind it are cut.
+/// Parses a duration into milliseconds, ignoring any trailing text.
 fn time(directive: &str, values: &[&str], place: &Place, plan: &mut Plan) -> Option<u64> {
     let written = values.join(" ");
     let Some(ms) = milliseconds(values[0], 1_000.0) else {
@@ -393,7 +393,7 @@ fn time(directive: &str, values: &[&str], place: &Place, plan: &mut Plan) -> Opt
     let has_unit = |text: &str| text.ends_with("ms") || text.ends_with("us");
     let is_clean = values.len() == 1
         && (has_unit(values[0]) || !values[0].ends_with(|c: char| c.is_alphabetic()));
-    // "200 ms" is a time, too
+    // The unit may be a separate word, as in `200 ms`.
     let ms = match values.get(1) {
         Some(unit @ (&"ms" | &"us")) => milliseconds(&format!("{}{unit}", values[0]), 1_000.0)?,
         _ => ms,
@@ -405,7 +405,7 @@ fn time(directive: &str, values: &[&str], place: &Place, plan: &mut Plan) -> Opt
     Some(ms)
 }
 
-/// Reads a word for yes or no.
+/// Parses a boolean value.
 fn yes(word: &str) -> Option<bool> {
     match word.to_lowercase().as_str() {
         "on" | "yes" | "true" | "y" | "1" => Some(true),

@@ -1,10 +1,11 @@
-//! haresources: each line is a node and the resources that start there, from left to right.
+//! Parses Heartbeat's haresources. Each line names a node and the resources that start on it, from
+//! left to right.
 
 use crate::File;
 use crate::plan::{Kind, Place, Plan};
 use crate::service::is_ip;
 
-/// A line, with those that continue it.
+/// One logical line of haresources: a preferred node and its resources.
 #[derive(Clone, Debug)]
 pub(crate) struct Group {
     pub(crate) place: Place,
@@ -12,7 +13,7 @@ pub(crate) struct Group {
     pub(crate) resources: Vec<Resource>,
 }
 
-/// `SCRIPT::ARGUMENT::ARGUMENT`.
+/// A resource, written as `SCRIPT::ARGUMENT::ARGUMENT`.
 #[derive(Clone, Debug)]
 pub(crate) struct Resource {
     pub(crate) place: Place,
@@ -25,7 +26,7 @@ impl Resource {
         let mut parts = word.split("::").map(str::to_owned);
         let script = parts.next().unwrap_or_default();
         let mut arguments: Vec<String> = parts.collect();
-        // the "::" in an IPv6 address separates nothing
+        // The `::` in an IPv6 address is not a separator.
         if is_address(word) && !is_address(&script) {
             return Self {
                 place: place.clone(),
@@ -41,7 +42,7 @@ impl Resource {
         {
             arguments = vec![joined];
         }
-        // an address alone is one for IPaddr
+        // A bare address is shorthand for `IPaddr::ADDRESS`.
         if is_address(&script) {
             arguments.insert(0, script);
             return Self { place: place.clone(), script: "IPaddr".to_owned(), arguments };
@@ -49,18 +50,18 @@ impl Resource {
         Self { place: place.clone(), script, arguments }
     }
 
-    /// Returns an argument that is there.
+    /// Returns an argument, or `None` if it is missing or empty.
     pub(crate) fn argument(&self, number: usize) -> Option<&str> {
         self.arguments.get(number).map(String::as_str).filter(|argument| !argument.is_empty())
     }
 }
 
-/// Says whether a word is an IP address, with or without further fields behind a `/`.
+/// Returns `true` if a word is an IP address, optionally followed by `/` and more fields.
 fn is_address(word: &str) -> bool {
     word.split('/').next().is_some_and(is_ip)
 }
 
-/// Says whether a word begins with an address, or with a name that a script or a unit can have.
+/// Returns `true` if a word starts with an address or a valid script or unit name.
 fn is_resource_name(word: &str) -> bool {
     let name = word.split("::").next().unwrap_or_default();
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._@:/+".contains(c);
@@ -68,12 +69,13 @@ fn is_resource_name(word: &str) -> bool {
     is_address(word) || (has_start && !name.starts_with("//") && name.chars().all(is_allowed))
 }
 
-/// Reports the rest of a line, from the first word that cannot be a node or a script.
+/// Reports the trailing words of a line that are treated as a comment, because the first of them
+/// cannot be a node or script.
 fn report_remark(words: &[&str], place: &Place, plan: &mut Plan) {
     let Some(first) = words.first() else { return };
     let may_have_resource = first.starts_with(|c: char| c.is_ascii_alphanumeric())
         || words.iter().any(|word| word.contains("::") || is_resource_name(word));
-    // any argument of a script may be a password
+    // Script arguments are masked because any of them may be a password.
     let shown = words.iter().map(|word| match word.split_once("::") {
         Some((script, _)) if !is_address(word) => format!("{script}::***"),
         _ => (*word).to_owned(),
@@ -84,7 +86,8 @@ fn report_remark(words: &[&str], place: &Place, plan: &mut Plan) {
     plan.say(if may_have_resource { Kind::Unread } else { Kind::Corrected }, place, text);
 }
 
-/// Reads the lines. `nodes` are those of ha.cf, if that is there.
+/// Parses a haresources file. `nodes` lists the nodes from ha.cf, and is empty if that file is
+/// missing.
 pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group> {
     let mut groups: Vec<Group> = Vec::new();
     let mut continues = false;
@@ -142,7 +145,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
     groups
 }
 
-/// Returns the node as ha.cf writes it.
+/// Returns a node's name as spelled in ha.cf, or an empty string if ha.cf has no such node.
 fn node(written: &str, nodes: &[String], place: &Place, plan: &mut Plan) -> String {
     if nodes.is_empty() {
         return written.to_owned();
@@ -150,7 +153,8 @@ fn node(written: &str, nodes: &[String], place: &Place, plan: &mut Plan) -> Stri
     if let Some(node) = nodes.iter().find(|node| node.eq_ignore_ascii_case(written)) {
         return node.clone();
     }
-    // names of nodes often differ in one letter: only a missing domain and swapped letters are read past
+    // Different nodes often differ in one letter, so only a missing domain and swapped letters are
+    // corrected.
     let mut same = nodes.iter().filter(|node| letters(node) == letters(written));
     match same.next().filter(|_| same.next().is_none()) {
         Some(near) => {
@@ -168,7 +172,8 @@ fn node(written: &str, nodes: &[String], place: &Place, plan: &mut Plan) -> Stri
     }
 }
 
-/// Returns the letters of a name without its domain, sorted, and the rest as it stands.
+/// Returns the sorted letters and, separately, the other characters of a host name without its
+/// domain.
 fn letters(name: &str) -> (Vec<char>, String) {
     let name = name.split('.').next().unwrap_or_default().to_lowercase();
     let (mut letters, rest): (Vec<char>, String) = (

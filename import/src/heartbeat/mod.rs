@@ -1,4 +1,4 @@
-//! Heartbeat of version 1: ha.cf says who and how, haresources says what runs.
+//! Imports a Heartbeat version 1 cluster from ha.cf (nodes and links) and haresources (resources).
 
 pub(crate) mod ha_cf;
 mod haresources;
@@ -12,17 +12,18 @@ use crate::{File, Format, Names};
 use ha_cf::HaCf;
 use scripts::Around;
 
-/// What haresources prefers a node with. It must be below the stickiness of `auto_failback off`.
+/// The location score for the node named in haresources. It must be lower than the stickiness used
+/// for `auto_failback off`.
 const PREFERENCE: u32 = 50;
 const STICKINESS: u32 = 100;
-/// What an outside host counts that answers: more than stickiness and preference together.
+/// The score for each reachable ping host. It exceeds stickiness and preference combined.
 const PER_HOST: u32 = 1_000;
 
-/// The time that the cluster waits for the other nodes by itself.
+/// The default time for which a starting cluster waits for the other nodes.
 const START_WAIT_MS: u64 = 20_000;
 
-/// Imports ha.cf, haresources and authkeys, if they are there. Returns the names of other files that haresources
-/// uses: what they say belongs to its groups.
+/// Imports ha.cf, haresources and authkeys, if present. Returns the names of the ldirectord files
+/// that were imported as part of a haresources group.
 pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet<String> {
     for file in files.iter().filter(|file| file.format == Format::AuthKeys) {
         let text = "the cluster makes its own key, and the old one is not used";
@@ -94,7 +95,7 @@ fn form_cluster(settings: &HaCf, names: &Names, plan: &mut Plan) {
     service::form_cluster(&settings.name, &nodes, settings.deadtime_ms, &settings.place, plan);
 }
 
-/// Returns the nodes with the addresses of their links, and says what becomes of Heartbeat's links.
+/// Returns the nodes with their link addresses, and adds a remark for each of Heartbeat's links.
 fn links(settings: &HaCf, names: &Names, plan: &mut Plan) -> Vec<(String, Vec<String>)> {
     let service::Links { nodes, named: count, names_are_link } =
         service::Links::of(&settings.nodes, names, &settings.place, plan);
@@ -127,7 +128,7 @@ fn set_properties(settings: &HaCf, plan: &mut Plan) {
     }
 }
 
-/// Lets the better connected node have the groups, as ipfail did.
+/// Adds ping resources and rules that move the groups to the better connected node, as ipfail did.
 fn count_hosts(settings: &HaCf, groups: &[String], plan: &mut Plan) {
     let watched = settings.pings.iter().map(|ping| (ping, "pingd".to_owned()));
     let several = settings.ping_groups.iter().map(|(name, ping)| (ping, format!("pingd-{name}")));
@@ -173,7 +174,7 @@ fn count_hosts(settings: &HaCf, groups: &[String], plan: &mut Plan) {
     }
 }
 
-/// Prefers the node that haresources names.
+/// Adds a location constraint for the node named in haresources.
 fn prefer(group: &str, node: &str, plan: &mut Plan) {
     plan.run(
         Command::new("constraint location")
@@ -183,7 +184,7 @@ fn prefer(group: &str, node: &str, plan: &mut Plan) {
     );
 }
 
-/// Prefers that node for the promoted instance of a clone.
+/// Adds a location constraint that prefers `node` for the promoted instance of a clone.
 fn prefer_promotion(clone: &str, node: &str, plan: &mut Plan) {
     plan.run(
         Command::new("constraint location")

@@ -1,4 +1,4 @@
-//! What the scripts of haresources become.
+//! Converts the scripts in haresources to cluster resources.
 
 use std::collections::BTreeSet;
 
@@ -8,23 +8,24 @@ use crate::File;
 use crate::plan::{Command, Kind, Plan, quote};
 use crate::service::{self, Address, MONITOR, Mail, is_ip, prefix};
 
-/// What the lines of haresources have in common.
+/// The state shared by all lines of haresources during the import.
 #[derive(Debug)]
 pub(super) struct Around<'a> {
     pub(super) files: &'a [File],
-    /// Files whose virtual servers belong to a line.
+    /// The names of the ldirectord files that a line has already imported.
     pub(super) used: BTreeSet<String>,
     pub(super) mail: Mail,
-    /// How much each line stays where it is, if ha.cf says it.
+    /// The stickiness of each group, or `None` if there is no ha.cf.
     pub(super) stickiness: Option<u32>,
-    /// Groups with a resource that a person must create.
+    /// The groups with a resource that the user must create manually.
     pub(super) awaited: BTreeSet<String>,
 }
 
-/// Parameters that always have the same value.
+/// Agent parameters with constant values.
 type Fixed = &'static [(&'static str, &'static str)];
 
-/// Scripts that became an agent whose parameters are their arguments, with what it needs besides.
+/// The scripts that map directly to an agent. Each entry has the script, the agent, the parameter
+/// for each argument, and constant parameters.
 const AGENTS: [(&str, &str, &[&str], Fixed); 9] = [
     ("Filesystem", "ocf:heartbeat:Filesystem", &["device", "directory", "fstype", "options"], &[]),
     ("LVM", "ocf:heartbeat:LVM-activate", &["vgname"], &[("vg_access_mode", "system_id")]),
@@ -34,11 +35,11 @@ const AGENTS: [(&str, &str, &[&str], Fixed); 9] = [
     ("IPsrcaddr", "ocf:heartbeat:IPsrcaddr", &["ipaddress"], &[]),
     ("Xinetd", "ocf:heartbeat:Xinetd", &["service"], &[]),
     ("portblock", "ocf:heartbeat:portblock", &["protocol", "portno", "action"], &[]),
-    // its monitor sleeps, too, and by itself for longer than its time limit
+    // This agent also sleeps in its monitor, by default for longer than the timeout.
     ("Delay", "ocf:heartbeat:Delay", &["startdelay", "stopdelay"], &[("mondelay", "0")]),
 ];
 
-/// Other scripts with a counterpart, and the number of their arguments.
+/// The other supported scripts, with their number of arguments.
 const OTHERS: [(&str, usize); 9] = [
     ("IPaddr", 1),
     ("IPaddr2", 1),
@@ -51,16 +52,17 @@ const OTHERS: [(&str, usize); 9] = [
     ("OCF", 2),
 ];
 
-/// Returns the scripts with a counterpart, and the number of their arguments.
+/// Returns all supported scripts with their number of arguments.
 fn known_scripts() -> impl Iterator<Item = (&'static str, usize)> {
     AGENTS.iter().map(|(name, _, parameters, _)| (*name, parameters.len())).chain(OTHERS)
 }
 
-/// Creates the group of a line; returns the id of what moves as one, if there is anything.
+/// Creates the resources of a haresources line. Returns the id of the group, or of the DRBD clone
+/// if there is no group.
 pub(super) fn create(line: &Group, around: &mut Around<'_>, plan: &mut Plan) -> Option<String> {
     let group = plan.id("service");
     let mut promoted = Vec::new();
-    // a director looks for the group of its address
+    // Directors are created last, because each one joins the group of its address.
     let mut resources: Vec<&Resource> = line.resources.iter().collect();
     resources.sort_by_key(|resource| resource.script.eq_ignore_ascii_case("ldirectord"));
     for resource in resources {
@@ -72,7 +74,7 @@ pub(super) fn create(line: &Group, around: &mut Around<'_>, plan: &mut Plan) -> 
     let has_members = if plan.has_members(&group) {
         true
     } else if around.awaited.contains(&group) {
-        // its constraints wait, too
+        // The group's constraints must be postponed as well.
         plan.lacks(&group, &line.place);
         true
     } else {
@@ -107,12 +109,12 @@ pub(super) fn create(line: &Group, around: &mut Around<'_>, plan: &mut Plan) -> 
     Some(group)
 }
 
-/// Returns the script that is meant, whatever the case of its letters.
+/// Returns the canonical name of a resource's script, matching known scripts case-insensitively.
 fn script(resource: &Resource, plan: &mut Plan) -> String {
     let mut known = known_scripts().map(|(name, _)| name);
     let written = &resource.script;
     match known.find(|name| name.eq_ignore_ascii_case(written)) {
-        // Debian's and Red Hat's unit has the name of the script
+        // Without arguments, `apache` refers to the distribution's service of that name.
         Some("apache") if resource.arguments.is_empty() => written.clone(),
         Some(name) if name != written && plan.facts.heartbeat_scripts.contains_key(written) => {
             written.clone()
@@ -128,7 +130,8 @@ fn script(resource: &Resource, plan: &mut Plan) -> String {
     }
 }
 
-/// Creates one resource; returns the promotable clone that the others need, if it is one.
+/// Creates one resource. If it is a promotable clone on which the group depends, returns the
+/// clone's id.
 fn one(
     resource: &Resource,
     group: &str,
@@ -248,9 +251,10 @@ fn one(
     None
 }
 
-/// Says whether a resource needs its script: a unit takes no arguments, and Heartbeat looked into resource.d first.
+/// Returns `true` if a resource must keep its script instead of becoming a systemd unit. Units take
+/// no arguments, and Heartbeat searched `resource.d` first.
 fn is_own_script(name: &str, resource: &Resource, plan: &Plan) -> bool {
-    // Heartbeat's own script of this name started the distribution's service
+    // Heartbeat's own `apache` script only started the distribution's service.
     let is_in_resource_d = name != "apache" && plan.facts.heartbeat_scripts.contains_key(name);
     !resource.arguments.is_empty() || name.contains('/') || is_in_resource_d
 }
@@ -296,7 +300,7 @@ fn drbd(resource: &Resource, plan: &mut Plan) -> Option<String> {
     Some(format!("{id}-clone"))
 }
 
-/// Reads `IP[/MASK[/INTERFACE[:LABEL]][/BROADCAST]]`.
+/// Parses `IP[/MASK[/INTERFACE[:LABEL]][/BROADCAST]]`.
 fn address(text: &str) -> Option<Address> {
     let mut parts = text.split('/');
     let ip = parts.next().filter(|ip| is_ip(ip))?;

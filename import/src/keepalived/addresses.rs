@@ -1,4 +1,4 @@
-//! The addresses of an instance.
+//! Imports the virtual addresses of a VRRP instance.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -10,7 +10,7 @@ use crate::service::{Address, prefix};
 
 const KEYS: [&str; 5] = ["brd", "broadcast", "dev", "label", "scope"];
 
-/// Options that our address does not have, with their number of values.
+/// The unsupported address options, with the number of values that each takes.
 const DROPPED: [(&str, usize); 8] = [
     ("peer", 1),
     ("preferred_lft", 1),
@@ -22,17 +22,18 @@ const DROPPED: [(&str, usize); 8] = [
     ("autojoin", 0),
 ];
 
-/// A line of `virtual_ipaddress`.
+/// An address from a `virtual_ipaddress` block.
 #[derive(Clone, Debug)]
 pub(super) struct VirtualAddress {
     pub(super) place: Place,
     pub(super) ip: IpAddr,
     pub(super) address: Address,
-    /// Whether the loss of its interface is ignored.
+    /// `true` if the loss of the address's interface is ignored (`no_track`).
     pub(super) is_untracked: bool,
 }
 
-/// Reads `IP[/PREFIX] [brd IP] [dev INTERFACE] [label INTERFACE:LABEL] …`. A line may have several addresses.
+/// Parses `IP[/PREFIX] [brd IP] [dev INTERFACE] [label INTERFACE:LABEL] …`. A line may contain
+/// several addresses.
 pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<VirtualAddress> {
     let place = &line.place;
     let mut all: Vec<VirtualAddress> = Vec::new();
@@ -86,14 +87,15 @@ impl VirtualAddress {
             ("label", None) => left("a label must have the form INTERFACE:TEXT"),
             ("scope", _) if value == "global" => {}
             ("scope", _) => left("the address has global scope"),
-            // This asks for the usual broadcast address.
+            // `+` selects the default broadcast address.
             _ if value == "+" => {}
             _ => self.address.broadcast = Some(value.to_owned()),
         }
     }
 }
 
-/// Adds the addresses of an instance to a group, and returns them. `taken` has the addresses of all groups.
+/// Adds the addresses of an instance to a group, and returns them. Addresses that are already in
+/// `taken` are skipped.
 pub(super) fn create(
     group: &str,
     sides: &[Instance],
@@ -113,7 +115,8 @@ pub(super) fn create(
         let all = &versions[ip];
         let is_new = taken.insert(*ip);
         if is_new {
-            // Tracking decides what a lost link means. A failure of the address would also prevent its return.
+            // The tracking rules handle a lost link. If the address resource failed too, it could
+            // not move back later.
             let ignore_link =
                 plan.facts.address_checks_link.then_some(("check_link_status", "false"));
             plan.at(&all[0].place);
@@ -127,7 +130,7 @@ pub(super) fn create(
     order
 }
 
-/// Returns one address for its versions in the files of all nodes, and reports their differences.
+/// Merges the definitions of one address from all nodes, and reports their differences.
 fn common(versions: &[&VirtualAddress], nodes: usize, plan: &mut Plan) -> Address {
     let first = versions[0];
     let mut address = first.address.clone();

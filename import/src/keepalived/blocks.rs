@@ -1,4 +1,4 @@
-//! The text of keepalived.conf as nested blocks, also where braces are missing.
+//! Parses keepalived.conf into nested blocks, tolerating missing braces.
 
 use std::collections::BTreeMap;
 
@@ -7,34 +7,35 @@ use crate::plan::{Kind, Place, Plan};
 use crate::text::{Line, shell_words, without_comment};
 use crate::{File, base_name, beside, is_meant};
 
-/// The file of one node, with the files that it includes.
+/// The node configuration from which a definition comes: one main file with its includes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Origin {
-    /// Its position among the files of all nodes.
+    /// The index of the main file among the files of all nodes.
     pub(super) file: usize,
     pub(super) node: Option<String>,
-    /// `USER` or `USER GROUP` for scripts that name none; empty for root.
+    /// The default `USER` or `USER GROUP` for scripts. Empty for root.
     pub(super) script_user: String,
 }
 
-/// A key with its values, and what stands between its braces.
+/// A key with its values and the entries of its block, if it has one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Entry {
     pub(super) place: Place,
     pub(super) key: String,
     pub(super) values: Vec<String>,
     pub(super) inside: Vec<Entry>,
-    /// Whether it stands on the line of its block's head, where several keys may follow each other.
+    /// `true` if the entry is on the same line as its block's header, where several keys may follow
+    /// each other.
     pub(super) is_inline: bool,
 }
 
 impl Entry {
-    /// Returns the first value; empty when there is none.
+    /// Returns the first value, or an empty string if there is none.
     pub(super) fn value(&self) -> &str {
         self.values.first().map_or("", String::as_str)
     }
 
-    /// Returns all values with blanks between them.
+    /// Returns all values, joined with spaces.
     pub(super) fn text(&self) -> String {
         self.values.join(" ")
     }
@@ -49,19 +50,22 @@ enum Token {
     End,
 }
 
-/// Files that include each other deeper than this include themselves.
+/// The maximum depth of includes and variable expansion. Anything deeper is assumed to be a cycle.
 const DEPTH_MAX: usize = 8;
 
-/// The text may grow by this many bytes through variables and repeated includes, beyond four times its size.
+/// The number of bytes that variables and repeated includes may add beyond four times the input
+/// size.
 const EXPANSION_BYTES_MAX: usize = 1 << 20;
 
-/// Limits the recursion of the reader. Real files nest five blocks.
+/// The maximum nesting of blocks, which bounds the parser's recursion. Real files nest up to five
+/// deep.
 const NESTING_MAX: usize = 32;
 
-/// The value of `${_PWD}`. The imported file is often a copy in another place.
+/// The value of `${_PWD}`. It is fixed because the imported file is often a copy in another
+/// directory.
 const DIRECTORY: &str = "/etc/keepalived";
 
-/// Reads a file with those that it includes.
+/// Parses a file, including the files that it includes.
 pub(super) fn read(file: &File, all: &[File], plan: &mut Plan) -> Vec<Entry> {
     let bytes: usize =
         all.iter().flat_map(|file| &file.lines).map(|line| line.text.len() + 1).sum();
@@ -89,7 +93,7 @@ pub(super) fn read(file: &File, all: &[File], plan: &mut Plan) -> Vec<Entry> {
     entries
 }
 
-/// Returns what lines include: names of files, in which a `*` may stand.
+/// Returns the file names in the `include` lines. They may contain `*`.
 pub(crate) fn includes(lines: &[Line]) -> impl Iterator<Item = &str> {
     lines.iter().filter_map(|line| {
         let mut words = line.text.split_whitespace();
@@ -98,13 +102,15 @@ pub(crate) fn includes(lines: &[Line]) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Returns the files that one includes.
+/// Returns the files that `file` includes.
 pub(super) fn included<'a>(file: &File, all: &'a [File]) -> Vec<&'a File> {
     includes(&file.lines).flat_map(|written| meant(file, written, all)).collect()
 }
 
-/// Returns the files that a name in another one means: those at that place, else those that are called so. Of these the
-/// file of another node is none, nor is one with a pattern for a name that includes others itself.
+/// Returns the files that an `include` refers to.
+///
+/// Files at the exact path take precedence. Otherwise, files match by base name, except those of
+/// another node and, for a wildcard, those that contain includes themselves.
 fn meant<'a>(file: &File, written: &str, all: &'a [File]) -> Vec<&'a File> {
     let path = beside(&file.name, written);
     let folder = |path: &str| path.rsplit_once('/').map(|(folder, _)| folder.to_owned());
@@ -120,18 +126,20 @@ fn meant<'a>(file: &File, written: &str, all: &'a [File]) -> Vec<&'a File> {
     called_so().filter(is_of_node).filter(is_part).collect()
 }
 
-/// Turns lines into tokens, with included files and the values of variables in their places.
+/// Turns lines into tokens, expanding includes and variables.
 struct Tokenizer<'a> {
     all: &'a [File],
     names: BTreeMap<String, String>,
     tokens: Vec<(Token, Place)>,
-    /// The number of bytes that may still be read. Variables and includes can multiply a text without limit.
+    /// The number of bytes that may still be read. Variables and includes could otherwise expand
+    /// the text without limit.
     bytes_left: usize,
     plan: &'a mut Plan,
 }
 
 impl Tokenizer<'_> {
-    /// Appends the tokens of a file. The error is the line at which the text became too long.
+    /// Appends the tokens of a file. If the text becomes too long, returns the location as an
+    /// error.
     fn tokenize(&mut self, file: &File, depth: usize) -> Result<(), Place> {
         for line in &file.lines {
             let place = file.place(line.number);
@@ -185,7 +193,8 @@ impl Tokenizer<'_> {
     }
 }
 
-/// Returns a line without the node that it counts for; nothing when that is another one.
+/// Evaluates a line's `@NODE` or `@^NODE` prefix. Returns the rest of the line if it applies to
+/// this file's node, and an empty string otherwise.
 fn conditional<'a>(text: &'a str, file: &File, place: &Place, plan: &mut Plan) -> &'a str {
     let Some(marked) = text.strip_prefix('@') else { return text };
     let (id, rest) = marked.split_once(char::is_whitespace).unwrap_or((marked, ""));
@@ -204,14 +213,14 @@ fn conditional<'a>(text: &'a str, file: &File, place: &Place, plan: &mut Plan) -
     }
 }
 
-/// Puts values in the place of `$NAME` and `${NAME}`. Returns `None` if they take more than `bytes_left`.
+/// Expands `$NAME` and `${NAME}`. Returns `None` if the values exceed `bytes_left`.
 fn filled_in(
     text: &str,
     names: &BTreeMap<String, String>,
     bytes_left: &mut usize,
 ) -> Option<String> {
     let mut text = text.to_owned();
-    // a value may name others
+    // A value may contain further variables.
     for _ in 0..DEPTH_MAX {
         let mut pieces = text.split('$');
         let mut filled = pieces.next().unwrap_or_default().to_owned();
@@ -242,7 +251,7 @@ fn words(text: &str) -> Vec<Token> {
     let mut quote: Option<char> = None;
     let mut is_name = false;
     for c in text.chars() {
-        // `${NAME}` that nothing defines is a word
+        // The braces of an undefined `${NAME}` are part of the word.
         if is_name || (c == '{' && spaced.ends_with('$')) {
             is_name = c != '}';
             spaced.push(c);
@@ -252,7 +261,8 @@ fn words(text: &str) -> Vec<Token> {
             Some(end) if c == end => quote = None,
             None if matches!(c, '"' | '\'') => quote = Some(c),
             None if matches!(c, '{' | '}') => {
-                // a mark that no text has, so that a quoted brace stays a word
+                // Unquoted braces are replaced with control characters, so that a quoted brace
+                // remains an ordinary word.
                 spaced.push_str(if c == '{' { " \u{1} " } else { " \u{2} " });
                 continue;
             }
@@ -273,7 +283,7 @@ fn words(text: &str) -> Vec<Token> {
 struct Reader<'a> {
     tokens: Vec<(Token, Place)>,
     at: usize,
-    /// The blocks that are open, the innermost last.
+    /// The keys of the open blocks, innermost last.
     open: Vec<String>,
     plan: &'a mut Plan,
 }
@@ -298,7 +308,7 @@ impl Reader<'_> {
             let key = match token {
                 Token::Close => return entries,
                 Token::Open => {
-                    // a copy of a block without its head
+                    // This block has no header, probably because of an incomplete copy.
                     self.at += 1;
                     let head = Entry { place: place.clone(), ..Entry::default() };
                     self.block(&head);
@@ -335,12 +345,12 @@ impl Reader<'_> {
         }
     }
 
-    /// Says whether the next word is a key of this block.
+    /// Returns `true` if the next word is a valid key of `block`.
     fn has_inside(&self, block: &str) -> bool {
         matches!(self.peek(), Some(Token::Word(word)) if keys::of(block).contains(&word.as_str()))
     }
 
-    /// Reads what is behind an opening brace, and the closing one.
+    /// Parses the entries after an opening brace, and consumes the closing brace.
     fn block(&mut self, head: &Entry) -> Vec<Entry> {
         if self.open.len() == NESTING_MAX {
             let text = format!(

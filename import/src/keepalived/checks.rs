@@ -1,4 +1,5 @@
-//! The resources that watch tracked scripts, processes and interfaces. One serves all groups.
+//! Creates the resources that monitor tracked scripts, processes and interfaces. Each resource is
+//! shared by all groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +11,7 @@ use crate::File;
 use crate::plan::{Command, Kind, Plan, has_secret};
 use crate::service::duration;
 
-/// The parameters of `ocf:systole:check`, in the order in which they are shown.
+/// The parameters of `ocf:systole:check`, in the order in which they appear in the command.
 const PARAMETERS: [&str; 9] = [
     "command",
     "process",
@@ -23,29 +24,31 @@ const PARAMETERS: [&str; 9] = [
     "user",
 ];
 
-/// Seconds that an operation gets beyond the time limit of its script. The sum is at least the default of 20.
+/// The seconds added to a script's timeout to get the operation timeout. The default of 20 s is
+/// kept unless the sum is larger.
 const OPERATION_MARGIN: u64 = 10;
 
-/// A misspelled name is compared with this many others, so that the time stays in proportion to the input.
+/// The maximum number of names with which a misspelled name is compared. This keeps the run time
+/// linear in the input.
 const SUGGESTIONS_MAX: usize = 100;
 
-/// The kind and the name of a tracked thing.
+/// The kind and name of a tracked object.
 pub(super) type Key = (Subject, String);
 
-/// The source of a result that decides on the place of a group.
+/// The source of a tracked result that affects a group's placement.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
-    /// The id of a resource of `ocf:systole:check`.
+    /// The id of an `ocf:systole:check` resource.
     Check(String),
-    /// The path of a file with a number.
+    /// The path of a file that contains a number.
     File(String),
 }
 
-/// A tracked line, completed by its definition.
+/// A `track_…` entry, with defaults filled in from its definition.
 #[derive(Debug)]
 pub(super) struct Resolved {
     pub(super) key: Key,
-    /// The definition's text on the node of this line.
+    /// The command or path from the definition on the same node.
     text: String,
     pub(super) weight: i32,
     pub(super) is_reversed: bool,
@@ -57,7 +60,7 @@ pub(super) struct Checks<'a> {
     files: &'a [File],
     ids: BTreeMap<Key, String>,
     purposes: BTreeMap<Key, Purpose>,
-    /// The groups with the scripts whose service they have got.
+    /// The pairs of group and script for which a service resource has been created.
     services: BTreeSet<(String, Key)>,
     used: BTreeSet<Key>,
 }
@@ -68,7 +71,7 @@ impl<'a> Checks<'a> {
         Self { definitions, files, ids, purposes, services, used }
     }
 
-    /// Finds the definition of a tracked line in the file with the number `file`.
+    /// Resolves a `track_…` entry against the definitions in the file with index `file`.
     pub(super) fn resolve(
         &mut self,
         tracked: &Tracked,
@@ -117,7 +120,8 @@ impl<'a> Checks<'a> {
         near
     }
 
-    /// Creates the resource for a tracked line if it is missing. Returns `None` if the line has no result to track.
+    /// Returns the source of an entry's result, creating its check resource if necessary. Returns
+    /// `None` if there is no result to track.
     pub(super) fn source(
         &mut self,
         resolved: &Resolved,
@@ -137,7 +141,8 @@ impl<'a> Checks<'a> {
         self.ids.get(key).cloned().map(Source::Check)
     }
 
-    /// Tells whether a script only checks. If it keeps a service running, the group gets that service instead.
+    /// Returns `true` if a script is a pure health check. If it keeps a service running, adds that
+    /// service to the group instead.
     fn only_checks(&mut self, key: &Key, group: &str, plan: &mut Plan) -> bool {
         let script = &self.definitions[key][0];
         let (name, place) = (&script.name, &script.place);
@@ -158,7 +163,7 @@ impl<'a> Checks<'a> {
         match self.purposes.entry(key.clone()).or_insert_with(classify) {
             Purpose::Checks => true,
             Purpose::Unknown => {
-                // the command may have a password in it
+                // Only the program is shown, because the command may contain a password.
                 let program = script.text.split_whitespace().next().unwrap_or_default();
                 let program = if has_secret(program) { "the script" } else { program };
                 let text = format!(

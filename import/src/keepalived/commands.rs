@@ -7,11 +7,11 @@ use super::values::{join, report_surplus};
 use crate::plan::{Kind, Place, Plan};
 use crate::text::shell_words;
 
-/// The keys of notify scripts, which are also parameters of `ocf:systole:vrrp`.
+/// The keys that define notify scripts. They are also parameters of `ocf:systole:vrrp`.
 pub(super) const NOTIFY_KEYS: [&str; 5] =
     ["notify_master", "notify_backup", "notify_fault", "notify_stop", "notify"];
 
-/// First words that only a shell understands.
+/// The shell keywords and builtins that cannot be run as a program.
 const SHELL_WORDS: [&str; 10] =
     ["[[", "!", "if", "for", "while", "case", "exit", "exec", "cd", "{"];
 
@@ -19,14 +19,14 @@ const SHELL_WORDS: [&str; 10] =
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Notify {
     pub(super) line: String,
-    /// `USER` or `USER GROUP`; empty for root.
+    /// The `USER` or `USER GROUP` that runs the script. Empty for root.
     pub(super) user: String,
 }
 
-/// The notify scripts of an instance or a sync group, by their keys.
+/// The notify scripts of an instance or a sync group, by key.
 pub(super) type Notifications = BTreeMap<String, Notify>;
 
-/// Reads `notify… COMMAND [USER [GROUP]]`.
+/// Parses `notify… COMMAND [USER [GROUP]]`.
 pub(super) fn read_notify(
     entry: &Entry,
     default_user: &str,
@@ -64,16 +64,18 @@ pub(super) fn read_notify(
     all.insert(entry.key.clone(), Notify { line, user });
 }
 
-/// Reads `USER [GROUP]` as our agents take it.
+/// Converts `USER [GROUP]` to the `user` parameter of our agents. Returns an empty string for root.
 pub(super) fn user(words: &[String], place: &Place, plan: &mut Plan) -> String {
     let (names, surplus) = words.split_at(words.len().min(2));
     report_surplus(surplus, place, plan);
     if names.iter().all(|name| name == "root") { String::new() } else { join(names) }
 }
 
-/// Returns a line that runs the words of a command unchanged, as keepalived 2 does.
+/// Returns a command line that runs the command's words without shell expansion, as keepalived 2
+/// does.
 ///
-/// A command that does not begin with a program can only have worked in the shell of keepalived 1.
+/// A command that does not start with a program can only have worked in keepalived 1, which used a
+/// shell. It is wrapped in `bash -c`.
 pub(super) fn command_line(text: &str, place: &Place, plan: &mut Plan) -> String {
     let words = shell_words(text);
     let first = words.first().map_or("", String::as_str);
@@ -97,7 +99,7 @@ pub(super) fn command_line(text: &str, place: &Place, plan: &mut Plan) -> String
     join(words)
 }
 
-/// Returns the first character outside quotes that a shell would act on.
+/// Returns the first unquoted shell metacharacter.
 fn shell_operator(text: &str) -> Option<char> {
     let mut quote = None;
     text.chars().find(|c| {

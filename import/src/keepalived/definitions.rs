@@ -11,7 +11,7 @@ use super::values::{join, number, report_surplus};
 use crate::plan::{Kind, Place, Plan};
 use crate::service::milliseconds;
 
-/// keepalived's default, and the shortest interval of a check.
+/// The default check interval of keepalived, which is also the shortest supported one.
 pub(super) const INTERVAL_MS: u64 = 1_000;
 
 /// A `vrrp_script`, a `vrrp_track_process` or a `track_file` in the file of one node.
@@ -20,7 +20,7 @@ pub(super) struct Definition {
     pub(super) origin: Origin,
     pub(super) place: Place,
     pub(super) name: String,
-    /// The command as it was written, or the path of a tracked file.
+    /// The command as written, or the path of a tracked file.
     pub(super) text: String,
     pub(super) interval_ms: u64,
     pub(super) weight: i32,
@@ -63,7 +63,7 @@ impl Definition {
         definition
     }
 
-    /// Tells whether another definition only repeats this one.
+    /// Returns `true` if `other` is equivalent to this definition.
     pub(super) fn has_effect_of(&self, other: &Self) -> bool {
         let effect = |one: &Self| (one.interval_ms, one.weight, one.is_reversed);
         effect(self) == effect(other)
@@ -108,7 +108,8 @@ impl Definition {
             }
             "file" => return value.clone_into(&mut self.text),
             "user" => ("user", Some(user(&entry.values, place, plan))),
-            // Every check counts as failed until its first result. In keepalived, too, that result decides alone.
+            // `init_fail` needs no translation. Every check counts as failed until its first
+            // result, which decides alone, as in keepalived.
             "init_fail" => return,
             "full_command" if self.parameters.contains_key("match") => return,
             "full_command" => ("match", Some("command".to_owned())),
@@ -157,13 +158,13 @@ impl Definition {
             "terminate_delay" => &["failures"],
             _ => &["successes", "failures"],
         };
-        // A process is looked for once a second, and the delay begins with the first result.
+        // Processes are checked once per second, and the delay starts with the first result.
         self.parameters.extend(names.iter().map(|name| (*name, (seconds + 1).to_string())));
     }
 }
 
 fn script_line(entry: &Entry, plan: &mut Plan) -> String {
-    // The cluster takes over the service of such a line, so its syntax needs no remark.
+    // This script is replaced by a service resource or dropped, so its syntax needs no remark.
     if matches!(purpose(&entry.text(), &[]), Purpose::Keeps(_) | Purpose::Ends) {
         return join(crate::text::shell_words(&entry.text()));
     }

@@ -1,4 +1,5 @@
-//! Finds the same instance in the files of all nodes, and the instances that move together.
+//! Matches up VRRP instances across the files of all nodes, and groups the instances that move
+//! together.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -6,16 +7,17 @@ use std::net::IpAddr;
 use super::instances::{Instance, SyncGroup};
 use crate::plan::{Kind, Plan};
 
-/// A cluster has no more nodes, so no instance has more sides.
+/// The maximum cluster size, which also limits the number of definitions of one instance.
 const NODES_MAX: usize = 32;
 
 /// The instances that become one resource group.
 #[derive(Debug)]
 pub(super) struct Group {
     pub(super) name: String,
-    /// The sync group as each node defines it; empty for a single instance.
+    /// Each node's definition of the sync group. Empty for a single instance.
     pub(super) sync: Vec<SyncGroup>,
-    /// Each instance as each node defines it. Neither list is empty.
+    /// For each instance, its definition on each node. Neither the outer nor any inner list is
+    /// empty.
     pub(super) members: Vec<Vec<Instance>>,
 }
 
@@ -65,7 +67,8 @@ pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Pla
     groups
 }
 
-/// Collects the sides of each instance. A common address shows them best; else the router id on one interface does.
+/// Collects the per-node definitions of each instance. They are matched by a common address or,
+/// failing that, by router id and interface.
 fn pair(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instance>> {
     let mut pairs: Vec<Vec<Instance>> = Vec::new();
     let mut by_address = BTreeMap::<IpAddr, usize>::new();
@@ -75,7 +78,7 @@ fn pair(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instance>> {
         let router = (instance.router_id.clone(), instance.interface.clone(), is_ipv6);
         let lacks_file =
             |at: &usize| pairs[*at].iter().all(|side| side.origin.file != instance.origin.file);
-        // People also paste the files of both nodes into one.
+        // Users sometimes paste the files of both nodes into one.
         let is_pasted = |at: &usize| {
             instance.origin.node.is_none()
                 && pairs[*at].len() < NODES_MAX

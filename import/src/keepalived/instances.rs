@@ -1,4 +1,4 @@
-//! A `vrrp_instance` or a `vrrp_sync_group` in the file of one node.
+//! Parses one node's `vrrp_instance` and `vrrp_sync_group` blocks.
 
 use super::addresses::{self, VirtualAddress};
 use super::blocks::{Entry, Origin};
@@ -10,10 +10,10 @@ use super::values::{number, report_surplus};
 use crate::plan::{Kind, Place, Plan};
 use crate::service::milliseconds;
 
-/// The priority of the address owner.
+/// The VRRP priority of the address owner.
 pub(super) const OWNER: i32 = 255;
 
-/// An instance on one node.
+/// One node's definition of a VRRP instance.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Instance {
     pub(super) origin: Origin,
@@ -34,7 +34,7 @@ pub(super) struct Instance {
     pub(super) own_address: Option<String>,
 }
 
-/// Keys that need nothing here, with the reason.
+/// The keys that are not needed and are skipped, with the reason.
 const LEFT: [(&str, &str); 12] = [
     ("authentication", "the cluster makes its own key, and the old password is not used"),
     ("virtual_rules", "rules for routes are settings of the network"),
@@ -96,7 +96,8 @@ impl Instance {
         (self.nopreempt, self.preempt_delay_ms) = (false, 0);
     }
 
-    /// Tracks the instance's own interface, and those of its addresses and routes. Their loss is always a fault.
+    /// Tracks the instance's own interface and the interfaces of its addresses and routes. Losing
+    /// any of them is always a fault.
     fn track_needed_interfaces(&mut self, needs_own: bool, plan: &mut Plan) {
         let of_addresses = self.addresses.iter().filter(|line| !line.is_untracked);
         let of_addresses = of_addresses.filter_map(|line| line.address.interface.as_deref());
@@ -175,7 +176,7 @@ impl Instance {
     }
 }
 
-/// A sync group on one node.
+/// One node's definition of a sync group.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SyncGroup {
     pub(super) origin: Origin,
@@ -183,7 +184,7 @@ pub(super) struct SyncGroup {
     pub(super) name: String,
     pub(super) members: Vec<String>,
     pub(super) tracked: Vec<Tracked>,
-    /// Whether the weighted scripts and files of the members count.
+    /// `true` if the members' weighted scripts and files take effect.
     pub(super) allows_weights: bool,
     pub(super) notifications: Notifications,
 }

@@ -1,9 +1,9 @@
-//! The keys of keepalived.conf: which block has which, and which one is meant.
+//! The valid keys of each block in keepalived.conf, and the correction of misspelled keys.
 
 use super::blocks::Entry;
 use crate::plan::{Kind, Plan};
 
-/// Keys of every check.
+/// Expands to the keys common to all checks, followed by the given ones.
 macro_rules! check_keys {
     ($($own:literal),*) => {
         &["connect_ip", "connect_port", "bindto", "bind_port", "connect_timeout", "retry", "nb_get_retry",
@@ -11,7 +11,7 @@ macro_rules! check_keys {
     };
 }
 
-/// Blocks with their keys. A block with none here has names or addresses inside.
+/// The valid keys of each block. A block without keys contains names or addresses.
 const BLOCKS: &[(&str, &[&str])] = &[
     (
         "global_defs",
@@ -250,7 +250,7 @@ const BLOCKS: &[(&str, &[&str])] = &[
     ("track_bfd", &[]),
 ];
 
-/// Blocks that stand at the top only.
+/// The blocks that occur only at the top level.
 pub(super) const TOP: [&str; 14] = [
     "global_defs",
     "vrrp_script",
@@ -268,7 +268,7 @@ pub(super) const TOP: [&str; 14] = [
     "linkbeat_interfaces",
 ];
 
-/// Keys of the VRRP blocks that have no value.
+/// The keys of VRRP blocks that take no value.
 const NO_VALUE: [&str; 7] = [
     "nopreempt",
     "preempt",
@@ -279,7 +279,7 @@ const NO_VALUE: [&str; 7] = [
     "virtual_routes",
 ];
 
-/// Keys of the VRRP blocks that have one value.
+/// The keys of VRRP blocks that take one value.
 const ONE_VALUE: [&str; 17] = [
     "state",
     "priority",
@@ -300,18 +300,18 @@ const ONE_VALUE: [&str; 17] = [
     "notification_email_from",
 ];
 
-/// Returns the keys of a block.
+/// Returns the valid keys of a block.
 pub(super) fn of(block: &str) -> &'static [&'static str] {
     BLOCKS.iter().find(|(name, _)| *name == block).map_or(&[], |(_, keys)| keys)
 }
 
-/// Says whether braces belong behind a key with these values.
+/// Returns `true` if a key with these values must be followed by a block.
 pub(super) fn is_block(key: &str, values: &[String]) -> bool {
     !of(key).is_empty() && (key != "host" || values.is_empty())
 }
 
-/// Says whether a word can only stand behind a block whose closing brace is missing: it begins a block of one around it,
-/// or of the file.
+/// Returns `true` if `word` implies that the innermost open block lacks its closing brace, because
+/// it starts a block that belongs to an outer level.
 pub(super) fn ends(open: &[String], word: &str) -> bool {
     let Some((block, around)) = open.split_last() else { return false };
     let begins_block = BLOCKS.iter().any(|(name, _)| *name == word);
@@ -319,10 +319,10 @@ pub(super) fn ends(open: &[String], word: &str) -> bool {
     TOP.contains(&word) || (begins_block && belongs_around && !of(block).contains(&word))
 }
 
-/// Splits an entry in which several keys stand behind each other on one line.
+/// Splits an entry whose line contains several keys.
 pub(super) fn apart(block: &str, mut entry: Entry) -> Vec<Entry> {
     let keys = of(block);
-    // The words of a command are no keys.
+    // The words of a command must not be mistaken for keys.
     if ["script", "process", "misc_path"].contains(&entry.key.as_str()) && !entry.is_inline {
         return vec![entry];
     }
@@ -338,7 +338,7 @@ pub(super) fn apart(block: &str, mut entry: Entry) -> Vec<Entry> {
             last.values.push(word);
         }
     }
-    // A block behind the line belongs to the last key that opens one.
+    // A block that follows the line belongs to the last key that can open one.
     let inside = std::mem::take(&mut all[0].inside);
     let is_block = |entry: &Entry| BLOCKS.iter().any(|(name, _)| *name == entry.key);
     let owner = all.iter().rposition(is_block).unwrap_or(0);
@@ -346,8 +346,8 @@ pub(super) fn apart(block: &str, mut entry: Entry) -> Vec<Entry> {
     all
 }
 
-/// Returns the entries of a block with the keys that are meant. What is no key, or has a placeholder for a value, has
-/// a remark instead.
+/// Returns the entries of a block, with misspelled keys corrected. Entries with an unknown key or a
+/// placeholder value are reported and dropped.
 pub(super) fn meant(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
     let known = of(&block.key);
     let mut entries = Vec::new();
@@ -398,7 +398,7 @@ fn key(written: &str, known: &[&'static str]) -> Option<&'static str> {
         };
         known.iter().find(|key| **key == name).copied()
     });
-    // all checks end alike: what is in front of that tells them apart
+    // All check names end in `_CHECK` or `_GET`, so only the part before that is compared.
     same.or_else(|| {
         let kind_of = |key: &&'static str| key.rsplit_once('_').map(|(kind, _)| kind);
         let checks = || known.iter().filter(|key| key.ends_with("_CHECK") || key.ends_with("_GET"));

@@ -1,4 +1,4 @@
-//! keepalived.conf: floating addresses with what they depend on, and virtual servers.
+//! Imports keepalived.conf: floating addresses with their dependencies, and virtual servers.
 
 mod addresses;
 mod blocks;
@@ -37,10 +37,10 @@ struct Config {
     definitions: BTreeMap<checks::Key, Vec<Definition>>,
     sync_groups: Vec<SyncGroup>,
     instances: Vec<Instance>,
-    /// The names that the instances above the current block of the current file track.
+    /// The objects tracked by the instances read so far from the current file.
     tracked_so_far: BTreeSet<checks::Key>,
     servers: Vec<VirtualServer>,
-    /// The position in `servers` of each address and protocol.
+    /// The index in `servers` for each address and protocol.
     server_positions: BTreeMap<(String, Option<String>), usize>,
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         for sides in &group.members {
             routes::create(&id, sides, plan);
         }
-        // The first group gets the servers of firewall marks.
+        // Virtual servers with a firewall mark go into the first group.
         for ip in ips.into_iter().map(Some).chain([None]) {
             for server in servers.remove(&ip).unwrap_or_default() {
                 server.create(Some(&id), plan);
@@ -115,7 +115,8 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     config.mail.create(plan);
 }
 
-/// Returns the blocks of a file with the keys that are meant, and reports the others.
+/// Returns the top-level blocks of a file, with misspelled keys corrected. Unknown blocks are
+/// reported and dropped.
 fn top_blocks(entries: Vec<Entry>, plan: &mut Plan) -> Vec<Entry> {
     let mut blocks = Vec::new();
     for entry in entries {
@@ -129,7 +130,8 @@ fn top_blocks(entries: Vec<Entry>, plan: &mut Plan) -> Vec<Entry> {
             let text = format!("'{}' is read as '{key}', which keepalived did not", entry.key);
             plan.say(Kind::Corrected, &entry.place, text);
         }
-        // Inside an instance, a block of the newer name is a list.
+        // `track_file` is the newer name of `vrrp_track_file`. The old name is used internally,
+        // because inside an instance `track_file` is a list.
         let key = if key == "track_file" { "vrrp_track_file" } else { key };
         blocks.push(Entry { key: key.to_owned(), ..entry });
     }
@@ -198,7 +200,8 @@ impl Config {
         }
     }
 
-    /// Adds a virtual server; the file of the other node has the same.
+    /// Adds a virtual server. If another node's file has already defined it, only reports
+    /// differences.
     fn server(&mut self, server: VirtualServer, plan: &mut Plan) {
         let key = (server.address.clone(), server.get("protocol").map(str::to_owned));
         let at = *self.server_positions.entry(key).or_insert(self.servers.len());
@@ -266,7 +269,7 @@ impl Config {
     }
 }
 
-/// Sets a value that the cluster has once, and reports another value of a later line.
+/// Sets a cluster-wide value from its first occurrence, and reports later lines that disagree.
 fn set_once(slot: &mut Option<String>, value: String, entry: &Entry, plan: &mut Plan) {
     let known = slot.get_or_insert_with(|| value.clone());
     if *known != value {
@@ -274,7 +277,7 @@ fn set_once(slot: &mut Option<String>, value: String, entry: &Entry, plan: &mut 
     }
 }
 
-/// Forms a cluster of the nodes that are named.
+/// Adds the commands that form a cluster from the named nodes.
 fn form_cluster(
     groups: &[Group],
     files: &[&File],
@@ -283,14 +286,14 @@ fn form_cluster(
     plan: &mut Plan,
 ) {
     let pairs = || groups.iter().flat_map(|group| &group.members);
-    // an instance was lost after three advertisements and a moment
+    // keepalived considered a peer lost after slightly more than three advertisement intervals.
     let token = pairs().flatten().map(|instance| instance.advert_ms * 3).min();
     let place: Place = files.first().map(|file| file.place(0)).unwrap_or_default();
     if files.len() == 1 && pairs().all(|sides| sides.len() == 1) {
         let text = "this is the file of one node: import that of the other node, too, 'pcs import NODE=FILE NODE=FILE'";
         plan.say(Kind::Todo, &place, text);
     }
-    // fewer than a second would take a busy node for a lost one
+    // With a token below one second, a busy node could be mistaken for a lost one.
     let token = token.map(|ms| ms.max(corosync_conf::TOKEN_MS_SAFE));
     if named.len() < 2 {
         if !plan.facts.has_cluster {
@@ -305,7 +308,8 @@ fn form_cluster(
     service::form_cluster("keepalived", &nodes, token, &place, plan);
 }
 
-/// Returns the nodes with the addresses of their links: those that the user named, or else keepalived's own.
+/// Returns the nodes with their link addresses. These are the addresses that the user gave or,
+/// failing that, keepalived's source addresses.
 fn links(
     instances: &[&Instance],
     members: &[String],

@@ -1,7 +1,8 @@
-//! Makes a group run where keepalived had its master, and calls its notify scripts.
+//! Places a group on the node that keepalived would have made master, and arranges for its notify
+//! scripts to run.
 //!
-//! Location rules and stickiness are enough for most instances. The others get a clone of `ocf:systole:vrrp`,
-//! which works out the priority on each node.
+//! Location rules and stickiness suffice for most instances. The others get a clone of
+//! `ocf:systole:vrrp`, which computes the priority on each node.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,10 +15,11 @@ use super::values::{NodeValue, for_all_nodes, join};
 use crate::plan::{Command, Kind, Place, Plan};
 use crate::service;
 
-/// Keeps an instance on its node where `nopreempt` did: more than any difference of priorities.
+/// The stickiness that emulates `nopreempt`. It exceeds any difference between priorities.
 const STICKINESS: u32 = 1_000;
 
-/// The effect of a tracked result. With weight 0, a failure is a fault.
+/// The effect of a tracked result on the priority. With weight 0, a failure causes the VRRP fault
+/// state.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Effect {
     source: Source,
@@ -25,10 +27,10 @@ struct Effect {
     is_reversed: bool,
 }
 
-/// A group as one node saw it.
+/// One node's configuration of a group.
 #[derive(Debug)]
 struct Side<'a> {
-    /// The first member, whose priority counts for the group.
+    /// The group's first instance, whose priority applies to the whole group.
     instance: &'a Instance,
     effects: Vec<Effect>,
     nopreempt: bool,
@@ -36,7 +38,8 @@ struct Side<'a> {
 }
 
 impl<'a> Side<'a> {
-    /// Collects what the members track in the file of `group.members[0][column]`.
+    /// Collects everything that the group's instances track on the node that defines
+    /// `group.members[0][column]`.
     fn read(
         id: &str,
         group: &'a Group,
@@ -84,7 +87,8 @@ impl<'a> Side<'a> {
         Self { instance, effects, nopreempt, preempt_delay_ms }
     }
 
-    /// Tells whether rules give this node's priority: no file is tracked, and the sum cannot reach a limit.
+    /// Returns `true` if location rules can express this node's priority. This requires that no
+    /// file is tracked, the sum stays within VRRP's limits, and no preemption delay applies.
     fn fits_rules(&self) -> bool {
         let changes = || self.effects.iter().map(Effect::change);
         let lowest = self.instance.priority + changes().filter(|change| *change < 0).sum::<i32>();
@@ -100,7 +104,8 @@ impl<'a> Side<'a> {
         NodeValue { node: self.instance.origin.node.as_deref(), place: &self.instance.place, text }
     }
 
-    /// Returns the parameter `track` or `track_file`.
+    /// Returns the value of the `track_file` parameter if `wants_files` is set, and of `track`
+    /// otherwise.
     fn tracked(&self, wants_files: bool) -> String {
         join(self.effects.iter().filter_map(|effect| {
             let (Source::Check(name) | Source::File(name)) = &effect.source;
@@ -111,14 +116,15 @@ impl<'a> Side<'a> {
     }
 }
 
-/// Returns the side of an instance in a file. A file that has all nodes has them in the same order.
+/// Returns an instance's definition in the given file. A file that contains several nodes lists
+/// them in the same order for each instance.
 fn in_file(sides: &[Instance], column: usize, file: usize) -> Option<&Instance> {
     let is_there = |side: &&Instance| side.origin.file == file;
     sides.get(column).filter(is_there).or_else(|| sides.iter().find(is_there))
 }
 
 impl Effect {
-    /// Returns the amount by which the priority changes while the weight counts.
+    /// Returns the change in priority while the weight applies.
     fn change(&self) -> i32 {
         if self.is_reversed { -self.weight } else { self.weight }
     }
@@ -145,7 +151,8 @@ fn rule(group: &str, option: &str, score: &str, when: &str, plan: &mut Plan) {
     );
 }
 
-/// Makes `then` wait for `first` when both happen at once. Neither depends on the other.
+/// Adds an optional order constraint, so that `then` waits for `first` only if both are scheduled
+/// together.
 fn order(first: [&str; 2], then: [&str; 2], is_symmetrical: bool, plan: &mut Plan) {
     let command = Command::new("constraint order")
         .words(first)
@@ -155,7 +162,8 @@ fn order(first: [&str; 2], then: [&str; 2], is_symmetrical: bool, plan: &mut Pla
     plan.run(command.options((!is_symmetrical).then_some(("symmetrical", "false"))));
 }
 
-/// Creates the checks, rules and notify scripts of the group `id`. `nodes` are all nodes that have a file.
+/// Creates the checks, rules and notify scripts of the group `id`. `nodes` lists all nodes that
+/// have a file.
 pub(super) fn create(
     id: &str,
     group: &Group,
@@ -172,7 +180,8 @@ pub(super) fn create(
         sides.iter().map(|side| side.effects.iter().collect()).collect();
     let has_scripts = group.sync.iter().any(|sync| !sync.notifications.is_empty())
         || group.members.iter().flatten().any(|instance| !instance.notifications.is_empty());
-    // With rules alone, the group would start on the node whose checks answer first, and stay there.
+    // With rules alone, the group would start on the node whose checks finish first, and stay
+    // there.
     let needs_election = first.nopreempt
         && !check_clones(&sides).is_empty()
         && sides.iter().all(|side| side.instance.origin.node.is_some());
@@ -182,7 +191,8 @@ pub(super) fn create(
         && sides.iter().all(|side| side.fits_rules() && side.nopreempt == first.nopreempt);
     let stays = fits_rules && first.nopreempt;
     service::stays(id, if stays { STICKINESS } else { 0 }, plan);
-    // A fault that all nodes track is always a rule, because that acts a moment earlier.
+    // A fault that all nodes track always becomes a rule, because a rule reacts slightly sooner
+    // than the agent.
     let is_rule = |effect: &&Effect| {
         fits_rules || (effect.weight == 0 && sets.iter().all(|set| set.contains(effect)))
     };
@@ -212,7 +222,8 @@ fn check_clones(sides: &[Side<'_>]) -> BTreeSet<String> {
     clones.collect()
 }
 
-/// Bans the nodes that lack the instance, and reports priorities that cannot be taken over.
+/// Bans the group from nodes that lack the instance, and reports priorities that cannot be
+/// imported.
 fn report_nodes(id: &str, group: &Group, sides: &[Side<'_>], nodes: &[String], plan: &mut Plan) {
     for instance in sides.iter().map(|side| side.instance).filter(|side| side.origin.node.is_none())
     {
@@ -247,7 +258,7 @@ fn report_nodes(id: &str, group: &Group, sides: &[Side<'_>], nodes: &[String], p
     }
 }
 
-/// An instance or a sync group on one node, as its notify scripts see it.
+/// One node's instance or sync group, with the data that its notify scripts need.
 struct Notifier<'a> {
     name: &'a str,
     place: &'a Place,
@@ -255,7 +266,8 @@ struct Notifier<'a> {
     notifications: &'a Notifications,
 }
 
-/// Creates a clone for each owner of notify scripts. One clone with the first member's priority publishes the score.
+/// Creates an `ocf:systole:vrrp` clone for each instance or sync group with notify scripts. One
+/// clone also publishes the score, based on the first instance's priority.
 fn create_agents(id: &str, group: &Group, sides: &[Side<'_>], plan: &mut Plan) {
     let has_scripts =
         |member: &[Instance]| member.iter().any(|side| !side.notifications.is_empty());
@@ -290,14 +302,15 @@ fn create_agents(id: &str, group: &Group, sides: &[Side<'_>], plan: &mut Plan) {
     }
 }
 
-/// The job of a clone of `ocf:systole:vrrp`, besides calling its notify scripts.
+/// The duties of an `ocf:systole:vrrp` clone besides running notify scripts.
 #[derive(Clone, Copy)]
 struct Role {
     scores: bool,
     is_sync_group: bool,
 }
 
-/// `notifiers` has an entry for each of the `sides`.
+/// Creates one `ocf:systole:vrrp` clone and its constraints. `notifiers` has one entry for each of
+/// `sides`.
 fn create_agent(
     group: &str,
     role: Role,
@@ -349,10 +362,10 @@ fn parameters(
     };
     let is_named = sides.iter().all(|side| side.instance.origin.node.is_some());
     add("priority", &|side, own| match (&side.instance.origin.node, sides.len()) {
-        // The other nodes are not known, and keep the default.
+        // The other nodes are unknown and keep the default priority.
         (Some(node), 1) => format!("@{node}={}", own.priority),
         _ if is_named => own.priority.to_string(),
-        // `report_nodes` asks for the nodes.
+        // `report_nodes` asks the user to name the nodes.
         _ => String::new(),
     });
     add("track", &|side, _| side.tracked(false));

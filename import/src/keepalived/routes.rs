@@ -1,4 +1,4 @@
-//! The routes of an instance.
+//! Imports the virtual routes of a VRRP instance.
 
 use super::blocks::Entry;
 use super::instances::Instance;
@@ -9,7 +9,7 @@ use crate::service::{MONITOR, is_ip};
 const TYPES: [&str; 7] =
     ["unicast", "blackhole", "unreachable", "prohibit", "throw", "local", "multicast"];
 
-/// Options of `ip route` that have a value.
+/// The `ip route` options that take a value.
 const OPTIONS: [&str; 30] = [
     "via",
     "dev",
@@ -43,16 +43,17 @@ const OPTIONS: [&str; 30] = [
     "expires",
 ];
 
-/// The options that `ocf:heartbeat:Route` has, with its names for them. It refuses a source that is not up yet.
+/// The options that `ocf:heartbeat:Route` supports, with its parameter names. `src` is omitted
+/// because that agent rejects a source address that is not up yet.
 const SIMPLE: [(&str, &str); 3] = [("via", "gateway"), ("dev", "device"), ("table", "table")];
 
-/// A route, in the words of `ip route`.
+/// A route in `ip route` syntax.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Route {
     pub(super) place: Place,
     kind: Option<String>,
     destination: String,
-    /// Options of the whole route. One without a value has an empty one.
+    /// The options of the route as a whole. A flag has an empty value.
     options: Vec<(String, String)>,
     /// The options of each next hop.
     hops: Vec<Vec<(String, String)>>,
@@ -91,7 +92,8 @@ impl Route {
                         plan.say(Kind::Unread, &line.place, text);
                         return None;
                     }
-                    // Only an IPv4 route needs the family of its gateway.
+                    // The gateway's family must be stated only for an IPv4 route with an IPv6
+                    // gateway.
                     if family == Some("inet6") && route.destination.contains('.') {
                         route.set(name, "");
                         route.set("inet6", value);
@@ -125,7 +127,7 @@ impl Route {
         options.push((name.to_owned(), value.to_owned()));
     }
 
-    /// Gives the device of `via A or B dev D` to both next hops.
+    /// Applies the device in `via A or B dev D` to both next hops.
     fn share_device(&mut self) {
         if self.options.extract_if(.., |(name, _)| name == "or").count() > 0 {
             for device in self.options.extract_if(.., |(name, _)| name == "dev") {
@@ -134,7 +136,7 @@ impl Route {
         }
     }
 
-    /// Returns the interface whose loss is a fault.
+    /// Returns the route's interface, unless the route has `no_track`.
     pub(super) fn tracked_interface(&self) -> Option<&str> {
         self.option("dev").filter(|_| !self.is_untracked)
     }
@@ -173,7 +175,8 @@ fn is_destination(word: &str) -> bool {
     word == "default" || word.split('/').next().is_some_and(is_ip)
 }
 
-/// Adds the routes of an instance to a group. The nodes' routes are paired by destination, in their order.
+/// Adds the routes of an instance to a group. Routes from different nodes are matched by
+/// destination, in order of appearance.
 pub(super) fn create(group: &str, sides: &[Instance], plan: &mut Plan) {
     let mut rows: Vec<Vec<Option<&Route>>> = Vec::new();
     let mut rows_by_destination = std::collections::BTreeMap::<&str, Vec<usize>>::new();

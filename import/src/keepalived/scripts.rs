@@ -1,22 +1,23 @@
-//! What the scripts do that keepalived runs: look at a service, or start it again and end keepalived when that fails.
+//! Classifies keepalived's tracking scripts. Some only check a service, while others restart it or
+//! stop keepalived.
 
 use crate::text::Line;
 use crate::{File, Format, base_name};
 
-/// What a tracked script becomes.
+/// The purpose of a tracking script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// It only looks: a check whose result is a node attribute.
+    /// The script only checks health. It becomes a check resource that sets a node attribute.
     Checks,
-    /// It keeps this service running: the cluster does that.
+    /// The script keeps this service running. The cluster manages the service instead.
     Keeps(String),
-    /// It ends keepalived, and names no service.
+    /// The script stops keepalived and names no service.
     Ends,
-    /// It is in a file that is not here.
+    /// The script's file is not among the imported files.
     Unknown,
 }
 
-/// Words behind which the name of a service stands, in the commands that look for it.
+/// The command fragments that test for a service, and are followed by its name.
 const LOOKS: [&str; 8] = [
     "killall -0",
     "pidof",
@@ -28,7 +29,8 @@ const LOOKS: [&str; 8] = [
     "pkill -0",
 ];
 
-/// Programs that people put behind keepalived: what a script names among them is its service.
+/// Services that commonly run behind keepalived. As a last resort, a script is assumed to be about
+/// the first of these that it mentions.
 const SERVICES: [&str; 18] = [
     "haproxy",
     "nginx",
@@ -50,7 +52,7 @@ const SERVICES: [&str; 18] = [
     "tomcat",
 ];
 
-/// Tells what a command does; `files` may have the script that it names.
+/// Classifies a command. If the script that it runs is in `files`, the script's text is examined.
 pub(super) fn purpose(command: &str, files: &[File]) -> Purpose {
     let words = command.split_whitespace().filter(|word| !is_shell(word));
     let program = words.clone().next().unwrap_or_default();
@@ -78,7 +80,7 @@ pub(super) fn purpose(command: &str, files: &[File]) -> Purpose {
     }
 }
 
-/// Returns the paths of the scripts that these lines name.
+/// Returns the paths of the custom scripts that the `script` lines refer to.
 pub(crate) fn named(lines: &[Line]) -> Vec<String> {
     let mut paths: Vec<String> = lines
         .iter()
@@ -95,13 +97,13 @@ fn is_shell(word: &str) -> bool {
     matches!(base_name(word), "sh" | "bash" | "-c" | "sudo")
 }
 
-/// Says whether a program is somebody's own script, not one of the system's.
+/// Returns `true` if a program has an absolute path outside the system's binary directories.
 fn is_script(program: &str) -> bool {
     let system = ["/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/"];
     program.starts_with('/') && !system.iter().any(|directory| program.starts_with(directory))
 }
 
-/// Returns the commands of a shell script, as far as they need to be told apart here.
+/// Splits a shell script roughly into commands. Quoting is ignored.
 fn commands(text: &str) -> impl Iterator<Item = &str> {
     text.split(['\n', ';', '|', '&'])
 }
@@ -134,7 +136,7 @@ fn restarts(text: &str) -> bool {
     commands(text).filter_map(started).any(|name| !name.contains("keepalived"))
 }
 
-/// Returns the service that a script starts or looks for.
+/// Returns the service that a script starts or checks.
 fn service(text: &str) -> Option<String> {
     let name_of = |word: &str| {
         let word = word.trim_matches(|c: char| !c.is_alphanumeric());

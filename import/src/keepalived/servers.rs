@@ -1,4 +1,4 @@
-//! The part of keepalived.conf about virtual servers.
+//! Imports the virtual servers of keepalived.conf.
 
 mod check;
 
@@ -12,10 +12,10 @@ use crate::plan::{Kind, Place, Plan, quote};
 use crate::service::{self, duration, endpoint, is_ip, milliseconds};
 use crate::text::shell_words;
 
-/// A `/24` has no more addresses.
+/// The maximum number of addresses in a range, which equals a `/24` network.
 const RANGE_MAX: u32 = 256;
 
-/// The time between two checks where `delay_loop` says nothing.
+/// The default check interval if `delay_loop` is not set.
 const INTERVAL: &str = "60s";
 
 /// The keys of virtual servers and their checks that take one value.
@@ -44,7 +44,7 @@ const ONE_VALUE: [&str; 22] = [
     "type",
 ];
 
-/// Options that servers and checks below take over, unless they have their own.
+/// The timing options that real servers and checks inherit unless they override them.
 #[derive(Clone, Debug, Default)]
 struct Timers {
     interval: Option<String>,
@@ -54,7 +54,7 @@ struct Timers {
 }
 
 impl Timers {
-    /// Takes an entry if it is one of these.
+    /// Applies an entry if it is a timing option. Returns `false` for any other entry.
     fn take(&mut self, entry: &Entry, plan: &mut Plan) -> bool {
         let slot = match entry.key.as_str() {
             "delay_loop" => &mut self.interval,
@@ -77,7 +77,8 @@ impl Timers {
     }
 }
 
-/// Returns the virtual servers of a block: one for each address of a group.
+/// Parses a `virtual_server` block. A block that names a group yields one virtual server per
+/// address.
 pub(super) fn read(
     block: &Entry,
     groups: &[&Entry],
@@ -121,7 +122,8 @@ pub(super) fn read(
         .collect()
 }
 
-/// Returns addresses and ports; a firewall mark has no address.
+/// Returns the address and port of each virtual server. For a firewall mark, the address is `None`
+/// and the mark takes the place of the port.
 fn addresses(
     words: &[String],
     groups: &[&Entry],
@@ -167,7 +169,7 @@ fn addresses(
     }
 }
 
-/// Returns the addresses of `10.0.0.1`, `10.0.0.1-9` or `10.0.0.0/29`.
+/// Expands `10.0.0.1`, `10.0.0.1-9` or `10.0.0.0/29` to a list of addresses.
 fn range(text: &str) -> Vec<String> {
     if is_ip(text) {
         return vec![text.to_owned()];
@@ -317,7 +319,7 @@ fn real_server(
     server.servers.push(real);
 }
 
-/// Reads a switch, which is on unless its value says otherwise.
+/// Parses a boolean option, which is `true` if it has no value.
 fn is_on(entry: &Entry, plan: &mut Plan) -> bool {
     let value = model::read_boolean(entry.value());
     report_surplus(
@@ -328,7 +330,8 @@ fn is_on(entry: &Entry, plan: &mut Plan) -> bool {
     value.unwrap_or(true)
 }
 
-/// Returns the entries of a block like [`meant`], and reports the words behind their values.
+/// Returns the entries of a block like [`valid_entries`], and reports surplus words after their
+/// values.
 fn entries(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
     let entries = meant(block, plan);
     for entry in &entries {
@@ -346,8 +349,8 @@ fn entries(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
     entries
 }
 
-/// Returns a command as `exec:` takes it. keepalived splits the line into words and runs them without a shell.
-/// `user` is `USER` or `USER GROUP`.
+/// Converts a command to `exec:` syntax, because keepalived runs it without a shell. `user` is
+/// `USER` or `USER GROUP`.
 fn program(line: &str, user: Option<&str>, place: &Place, plan: &mut Plan) -> String {
     let words = shell_words(line);
     if words.iter().any(|word| {

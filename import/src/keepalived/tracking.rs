@@ -6,7 +6,7 @@ use super::blocks::Entry;
 use super::values::report_surplus;
 use crate::plan::{Kind, Place, Plan};
 
-/// The kind of a tracked thing. Each kind has its own names.
+/// The kind of a tracked object. Each kind has its own namespace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Subject {
     Interface,
@@ -16,7 +16,7 @@ pub(super) enum Subject {
 }
 
 impl Subject {
-    /// Returns the subject of a block that lists tracked things.
+    /// Returns the kind of object that a `track_…` block lists.
     pub(super) fn of_list(key: &str) -> Option<Self> {
         match key {
             "track_interface" => Some(Self::Interface),
@@ -27,7 +27,7 @@ impl Subject {
         }
     }
 
-    /// Returns the key of the block that defines such a thing.
+    /// Returns the key of the block that defines an object of this kind.
     pub(super) fn definition_key(self) -> &'static str {
         match self {
             Self::Interface => "interface",
@@ -45,7 +45,7 @@ impl Subject {
     }
 }
 
-/// A line of a `track_…` block. The definition of the subject supplies what the line leaves out.
+/// An entry of a `track_…` block. Unset options default to those of the object's definition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Tracked {
     pub(super) place: Place,
@@ -56,14 +56,14 @@ pub(super) struct Tracked {
 }
 
 impl Tracked {
-    /// Returns an interface whose loss is a fault.
+    /// Creates an entry for an interface whose loss is a fault.
     pub(super) fn interface(name: &str, place: &Place) -> Self {
         let (place, name) = (place.clone(), name.to_owned());
         Self { place, subject: Subject::Interface, name, weight: None, is_reversed: None }
     }
 }
 
-/// Reads a `track_…` block.
+/// Parses a `track_…` block.
 pub(super) fn read(block: &Entry, subject: Subject, plan: &mut Plan) -> Vec<Tracked> {
     let mut all = Vec::new();
     if !block.values.is_empty() {
@@ -75,7 +75,7 @@ pub(super) fn read(block: &Entry, subject: Subject, plan: &mut Plan) -> Vec<Trac
         let mut rest = words.as_slice();
         while !rest.is_empty() {
             all.extend(read_one(&mut rest, subject, &line.place, plan));
-            // Only a block that stands on one line has several names in a line.
+            // A line may hold several names only if the whole block is on that line.
             if line.place != block.place {
                 report_surplus(std::mem::take(&mut rest), &line.place, plan);
             }
@@ -89,7 +89,7 @@ pub(super) fn read(block: &Entry, subject: Subject, plan: &mut Plan) -> Vec<Trac
     all
 }
 
-/// Takes `NAME [weight N [reverse|noreverse]]` from the front of the words.
+/// Parses and consumes `NAME [weight N [reverse|noreverse]]` from the front of `words`.
 fn read_one(
     words: &mut &[String],
     subject: Subject,

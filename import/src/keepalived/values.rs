@@ -1,16 +1,17 @@
-//! Values of keepalived.conf, and their form as parameters of our agents.
+//! Helpers that parse keepalived.conf values and format them as agent parameters.
 
 use std::ops::RangeInclusive;
 
 use super::blocks::Entry;
 use crate::plan::{Kind, Place, Plan};
 
-/// Joins words so that a shell, or an agent, splits them into the same words.
+/// Quotes and joins words so that a shell or an agent splits the result into the same words.
 pub(super) fn join<T: AsRef<str>>(words: impl IntoIterator<Item = T>) -> String {
     words.into_iter().map(|word| quote(word.as_ref())).collect::<Vec<_>>().join(" ")
 }
 
-/// Uses double quotes, because the printed command has the whole value in single quotes.
+/// Quotes a word if necessary. Uses double quotes, because the printed command wraps the whole
+/// value in single quotes.
 fn quote(word: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "@%+=:,./-_".contains(c);
     if !word.is_empty() && !word.starts_with('@') && word.chars().all(is_plain) {
@@ -26,7 +27,7 @@ fn quote(word: &str) -> String {
     quoted + "\""
 }
 
-/// A value in the file of one node. An empty text stands for the default.
+/// A value from one node's file. An empty text means the default.
 #[derive(Debug)]
 pub(super) struct NodeValue<'a> {
     pub(super) node: Option<&'a str>,
@@ -34,7 +35,8 @@ pub(super) struct NodeValue<'a> {
     pub(super) text: String,
 }
 
-/// Returns one parameter for the values of all nodes: the common value, or `@NODE=VALUE` for each node.
+/// Merges the values of all nodes into one parameter: the common value, or `@NODE=VALUE` for each
+/// node.
 pub(super) fn for_all_nodes<'a>(
     name: &str,
     values: impl IntoIterator<Item = NodeValue<'a>>,
@@ -62,7 +64,8 @@ pub(super) fn for_all_nodes<'a>(
     Some(own.collect::<Vec<_>>().join(" "))
 }
 
-/// Reads the first value of an entry as a number in a range, and reports any other.
+/// Parses the first value of an entry as a number within `range`. Reports an invalid value and
+/// returns `None`.
 pub(super) fn number(entry: &Entry, range: RangeInclusive<i32>, plan: &mut Plan) -> Option<i32> {
     let (key, value) = (&entry.key, entry.value());
     match value.parse() {
@@ -78,7 +81,7 @@ pub(super) fn number(entry: &Entry, range: RangeInclusive<i32>, plan: &mut Plan)
     None
 }
 
-/// Reports words that keepalived ignored.
+/// Reports surplus words, which keepalived ignored.
 pub(super) fn report_surplus(words: &[String], place: &Place, plan: &mut Plan) {
     if !words.is_empty() {
         let line = words.join(" ");

@@ -1,10 +1,10 @@
-//! How ldirectord checks a real server.
+//! Converts ldirectord's health checks.
 
 use super::options::{Options, Section};
 use crate::balancer::{Check, page};
 use crate::plan::{Kind, Place, Plan};
 
-/// Services that a virtual port stands for.
+/// The default service for each virtual port.
 const PORTS: [(&str, &str); 18] = [
     ("21", "ftp"),
     ("25", "smtp"),
@@ -26,7 +26,7 @@ const PORTS: [(&str, &str); 18] = [
     ("5432", "pgsql"),
 ];
 
-/// What the checks of a virtual server depend on.
+/// The settings that determine the checks of a virtual server.
 #[derive(Debug)]
 pub(super) struct Checks<'a> {
     pub(super) section: &'a Section,
@@ -47,12 +47,12 @@ impl Checks<'_> {
         self.section.options.get("service").unwrap_or(by_port)
     }
 
-    /// Says whether an answer is awaited, for which another limit holds.
+    /// Returns `true` if the check waits for a response, in which case `negotiatetimeout` applies.
     pub(super) fn negotiates(&self) -> bool {
         self.kind() == "negotiate" || self.kind().parse::<u32>().is_ok()
     }
 
-    /// Returns the check of a server; none when it never gets connections.
+    /// Returns the check of a server, or `None` if `checktype=off` disables the server.
     pub(super) fn of(
         &self,
         server: (&str, &str),
@@ -72,7 +72,7 @@ impl Checks<'_> {
                 let command = options.get("checkcommand").unwrap_or("/bin/true");
                 let (ip, port) = (self.section.address.rsplit_once(':'))
                     .unwrap_or((self.section.address.as_str(), "0"));
-                // what ldirectord adds to the command
+                // ldirectord appends the virtual and real address and port to the command.
                 let line = format!("command:{command} {ip} {port} {} {}", server.0, server.1);
                 Check::new(line)
             }
@@ -107,7 +107,7 @@ impl Checks<'_> {
         match service {
             "http" | "https" => {
                 let request = request.unwrap_or("/");
-                // a whole address: each server is asked for its site and path
+                // If the request is a full URL, its host and path are requested from each server.
                 let whole = ["http://", "https://"];
                 let (site, path) = match whole.iter().find_map(|start| request.strip_prefix(start))
                 {

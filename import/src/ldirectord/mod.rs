@@ -1,4 +1,4 @@
-//! ldirectord.cf: virtual servers with their real servers and checks.
+//! Imports ldirectord.cf: virtual servers with their real servers and checks.
 
 mod check;
 mod options;
@@ -10,7 +10,7 @@ use crate::plan::{Kind, Place, Plan};
 use crate::service::{Mail, duration, endpoint, milliseconds};
 use options::{Options, Section};
 
-/// Creates the virtual servers of a file, in a group if there is one; `files` are all that are imported.
+/// Creates the virtual servers of a file, in `group` if given. `files` lists all imported files.
 pub(crate) fn create(file: &File, files: &[File], group: Option<&str>, plan: &mut Plan) {
     let (global, sections) = options::read(file, plan);
     for (_, other, place) in global.0.iter().filter(|(name, ..)| *name == "execute") {
@@ -122,7 +122,7 @@ fn virtual_server(section: &Section, global: &Options, plan: &mut Plan) -> Optio
     Some(server)
 }
 
-/// Sets interval, limit and number of attempts of the checks.
+/// Sets the interval, timeout and retry count of the checks.
 fn times<'a>(
     server: &mut VirtualServer,
     checks: &check::Checks<'_>,

@@ -1,10 +1,10 @@
-//! Lines of ldirectord.cf as options of the file or of a virtual server.
+//! Parses ldirectord.cf into global options and virtual server sections.
 
 use crate::File;
 use crate::plan::{Kind, Place, Plan};
 use crate::text::without_comment;
 
-/// Options that stand anywhere.
+/// The options that are valid both globally and in a virtual server.
 const BOTH: [&str; 13] = [
     "checkinterval",
     "checktimeout",
@@ -20,7 +20,7 @@ const BOTH: [&str; 13] = [
     "emailalertstatus",
     "smtp",
 ];
-/// Options of the whole file.
+/// The options that are only valid globally.
 const GLOBAL: [&str; 10] = [
     "emailalertfrom",
     "autoreload",
@@ -33,7 +33,7 @@ const GLOBAL: [&str; 10] = [
     "cleanstop",
     "readdquiescent",
 ];
-/// Options of a virtual server.
+/// The options that are only valid in a virtual server.
 const SECTION: [&str; 23] = [
     "real",
     "real6",
@@ -59,7 +59,7 @@ const SECTION: [&str; 23] = [
     "servicename",
     "comment",
 ];
-/// Options that need nothing here, with the reason.
+/// The options that are not needed and are skipped, with the reason.
 const LEFT: [(&str, &str); 19] = [
     ("httpmethod", "pages are asked for with GET"),
     ("emailalertfreq", "mail is sent once for each change"),
@@ -82,11 +82,11 @@ const LEFT: [(&str, &str); 19] = [
     ("database", "checks do not log in"),
 ];
 
-/// Values of `checktype`; a number is one, too.
+/// The keywords for `checktype`. A number is also valid.
 const CHECK_TYPES: [&str; 7] =
     ["negotiate", "connect", "ping", "external", "external-perl", "on", "off"];
 
-/// Options with their values and lines.
+/// A list of options, each with its value and location.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Options(pub(super) Vec<(&'static str, String, Place)>);
 
@@ -101,7 +101,7 @@ impl Options {
     }
 }
 
-/// A virtual server as it is written.
+/// The unconverted section of one virtual server.
 #[derive(Clone, Debug)]
 pub(super) struct Section {
     pub(super) place: Place,
@@ -109,7 +109,7 @@ pub(super) struct Section {
     pub(super) options: Options,
 }
 
-/// Reads a file.
+/// Parses a file into its global options and its sections.
 pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
     let mut global = Options::default();
     let mut sections: Vec<Section> = Vec::new();
@@ -119,7 +119,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
         let place = file.place(line.number);
         let text = without_comment(&line.text, &['#']);
         if text.trim().is_empty() {
-            // a comment may stand inside, a blank line ends the section
+            // A blank line ends the section, but a comment does not.
             is_inside &= !line.text.trim().is_empty();
             continue;
         }
@@ -157,7 +157,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
             plan.say(Kind::Left, &place, format!("{name}: {why}"));
             continue;
         }
-        // commands and regular expressions keep their quotes' content as it is
+        // `real=` lines keep their quotes because they are split into words later.
         let value = if name.starts_with("real") { value.to_owned() } else { unquoted(value) };
         let value = normal(name, value, &place, plan);
         match sections.last_mut().filter(|_| belongs) {
@@ -171,7 +171,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
     (global, sections)
 }
 
-/// Returns the option that is meant.
+/// Resolves an option name, correcting typos.
 fn option(written: &str, place: &Place, plan: &mut Plan) -> Option<&'static str> {
     let known = || BOTH.iter().chain(&GLOBAL).chain(&SECTION).copied();
     if let Some(name) = known().find(|name| *name == written) {
@@ -190,7 +190,7 @@ fn unquoted(value: &str) -> String {
     quoted('"').or_else(|| quoted('\'')).unwrap_or(value).to_owned()
 }
 
-/// Returns a value as ldirectord wants it; a remark behind a single word is cut.
+/// Normalizes an option's value. For a single-word option, drops any trailing text.
 fn normal(name: &str, value: String, place: &Place, plan: &mut Plan) -> String {
     let is_word = ["quiescent", "ops", "scheduler", "protocol", "checktype", "service"]
         .contains(&name)

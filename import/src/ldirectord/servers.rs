@@ -1,4 +1,4 @@
-//! `real=` lines: addresses, ranges, forwarding, weights.
+//! Parses ldirectord's `real=` lines: addresses, ranges, forwarding methods and weights.
 
 use std::net::Ipv4Addr;
 
@@ -9,7 +9,7 @@ use crate::plan::{Kind, Place, Plan};
 use crate::service::{is_ip, port};
 use crate::text::shell_words;
 
-/// More servers than these are no range but a mistake.
+/// The maximum number of addresses in a range. A larger range is assumed to be a mistake.
 const RANGE_MAX: u32 = 1_024;
 
 /// Splits `HOST[:PORT]` and `[HOST]:PORT`.
@@ -18,14 +18,14 @@ pub(super) fn host_and_port(text: &str) -> (String, Option<String>) {
         return (host.to_owned(), rest.strip_prefix(':').and_then(port));
     }
     match text.split_once(':') {
-        // an address of IPv6 without brackets
+        // This is an IPv6 address without brackets.
         Some((_, rest)) if rest.contains(':') && is_ip(text) => (text.to_owned(), None),
         Some((host, rest)) => (host.to_owned(), port(rest.trim_start_matches(':'))),
         None => (text.to_owned(), None),
     }
 }
 
-/// Reads the address of a virtual server: a host and a port, or only a firewall mark.
+/// Parses the address of a virtual server: a host and a port, or a firewall mark.
 pub(super) fn service(text: &str) -> Option<(Option<String>, String)> {
     if text.parse::<u32>().is_ok() {
         return Some((None, text.to_owned()));
@@ -82,7 +82,7 @@ pub(super) fn add(
     }
 }
 
-/// What stands behind the address of a `real=` line.
+/// The options that follow the address in a `real=` line.
 #[derive(Debug)]
 struct Real {
     forward: &'static str,
@@ -134,7 +134,7 @@ impl Real {
     }
 }
 
-/// Returns all addresses of `FIRST->LAST:PORT`.
+/// Expands `FIRST->LAST:PORT` or a single address to the list of addresses and the port.
 fn range(text: &str, place: &Place, plan: &mut Plan) -> (Vec<String>, Option<String>) {
     let Some((first, rest)) = text.split_once("->") else {
         if text.contains("::") && !is_ip(text) && !text.starts_with('[') {

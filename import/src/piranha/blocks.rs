@@ -1,4 +1,4 @@
-//! lvs.cf as blocks of `key = value`.
+//! Parses Piranha's lvs.cf into blocks of `key = value` lines.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -8,7 +8,7 @@ use crate::plan::{Kind, Place, Plan, quote};
 use crate::service::{is_ip, milliseconds, prefix};
 use crate::text::shell_words;
 
-/// Keys of the whole file.
+/// The valid top-level keys.
 const GLOBAL: &[&str] = &[
     "serial_no",
     "primary",
@@ -42,7 +42,7 @@ const GLOBAL: &[&str] = &[
     "sync",
     "ipvsadm",
 ];
-/// Keys of `virtual` and `failover`.
+/// The valid keys in `virtual` and `failover` blocks.
 const SERVICE: &[&str] = &[
     "active",
     "address",
@@ -65,10 +65,10 @@ const SERVICE: &[&str] = &[
     "start_cmd",
     "stop_cmd",
 ];
-/// Keys of `server`.
+/// The valid keys in `server` blocks.
 const SERVER: &[&str] = &["address", "active", "weight", "port"];
 
-/// The file, a `virtual`, a `failover` or a `server`.
+/// The top level of the file, or a `virtual`, `failover` or `server` block.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Block {
     pub(super) place: Place,
@@ -76,7 +76,7 @@ pub(super) struct Block {
     pub(super) name: String,
     pub(super) values: Vec<(&'static str, Vec<String>, Place)>,
     pub(super) inside: Vec<Block>,
-    /// The keys whose values the import has asked for.
+    /// The keys that the import has read.
     used: RefCell<BTreeSet<&'static str>>,
 }
 
@@ -88,13 +88,13 @@ impl Block {
         found.map_or(&[], |(_, values, _)| values.as_slice())
     }
 
-    /// Returns the line of a key, or that of the block if the key is missing.
+    /// Returns the location of a key, or of the block if the key is missing.
     pub(super) fn place_of(&self, key: &str) -> &Place {
         let found = self.values.iter().find(|(known, ..)| *known == key);
         found.map_or(&self.place, |(.., place)| place)
     }
 
-    /// Lists the values that the import has not asked for.
+    /// Adds a remark for each key that the import has not read.
     pub(super) fn report_unused(&self, plan: &mut Plan) {
         let used = self.used.borrow();
         for (key, _, place) in self.values.iter().filter(|(key, ..)| !used.contains(key)) {
@@ -102,7 +102,8 @@ impl Block {
         }
     }
 
-    /// Returns a command line for a shell. A command in quotes is one value.
+    /// Returns a key's values as a shell command line. A single value is taken to be the whole,
+    /// quoted command.
     pub(super) fn command(&self, key: &str) -> String {
         match self.all(key) {
             [line] => line.clone(),
@@ -110,7 +111,7 @@ impl Block {
         }
     }
 
-    /// Returns the value of a key that is there.
+    /// Returns the first value of a key, or `None` if it is missing or empty.
     pub(super) fn get(&self, key: &str) -> Option<&str> {
         self.all(key).first().map(String::as_str).filter(|value| !value.is_empty())
     }
@@ -128,7 +129,7 @@ impl Block {
     }
 }
 
-/// Reads a file.
+/// Parses a file into its top-level block.
 pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
     let mut open = vec![Block { place: file.place(0), ..Block::default() }];
     for line in &file.lines {
@@ -151,7 +152,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
         let head = text.split(['{', ' ', '\t']).next().unwrap_or_default();
         let is_block = ["virtual", "failover", "server"].contains(&head) && !text.contains('=');
         if is_block {
-            // a service can't stand in another, nor a server in a server
+            // Services cannot be nested, and neither can servers.
             let depth = if head == "server" { 2 } else { 1 };
             while open.len() > depth {
                 let name = open.last().map(|block| block.name.clone()).unwrap_or_default();
@@ -196,7 +197,7 @@ fn close(open: &mut Vec<Block>) {
     }
 }
 
-/// Adds a line `key = value` to the innermost block.
+/// Adds a `key = value` line to the innermost open block.
 fn value(open: &mut [Block], text: &str, place: &Place, plan: &mut Plan) {
     let Some(block) = open.last_mut() else { return };
     let (written, rest) = match text.split_once('=') {
@@ -214,19 +215,19 @@ fn value(open: &mut [Block], text: &str, place: &Place, plan: &mut Plan) {
     }
     let mut values = shell_words(rest);
     if matches!(key, "address" | "nat_router") {
-        // quotes may stand around both values
+        // Both values may be inside one pair of quotes.
         values =
             values.iter().flat_map(|value| value.split_whitespace()).map(str::to_owned).collect();
     }
     let count = match key {
         "address" if block.kind == "server" => 1,
         "address" | "nat_router" => 2,
-        // a command may have been written without its quotes
+        // A command may have been written without quotes.
         "start_cmd" | "stop_cmd" | "send_program" | "active_cmd" | "inactive_cmd" => usize::MAX,
         _ => 1,
     };
     if count == usize::MAX {
-        // to the shell that runs the command, a comment would hide what comes after it
+        // The shell that runs the command would ignore everything from `#` on.
         let comment = values.iter().position(|word| word.starts_with('#'));
         values.truncate(comment.unwrap_or(count));
     }
@@ -252,7 +253,7 @@ fn value(open: &mut [Block], text: &str, place: &Place, plan: &mut Plan) {
     block.values.push((key, values, place.clone()));
 }
 
-/// Describes the values of a key if this value is none of them.
+/// If `value` is invalid for `key`, returns a description of the valid values.
 fn expected_value(key: &str, value: &str) -> Option<&'static str> {
     let (is_valid, expected) = match key {
         _ if value.is_empty() => return None,

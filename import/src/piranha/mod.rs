@@ -1,4 +1,5 @@
-//! Piranha's lvs.cf: two directors, their virtual servers, services that run on the active one.
+//! Imports Piranha's lvs.cf: two directors, their virtual servers, and the services that run on the
+//! active director.
 
 mod blocks;
 
@@ -10,11 +11,12 @@ use crate::service::{self, Address, duration, endpoint, milliseconds, prefix};
 use crate::{File, Format, Names, base_name};
 use blocks::Block;
 
-/// The primary is preferred a little, but a node that returns takes nothing back.
+/// The location score of the primary. It is lower than the stickiness, so resources do not fail
+/// back.
 const PREFERENCE: &str = "50";
 const STICKINESS: u32 = 100;
 
-/// Keys that need nothing here, with the reason.
+/// The keys that are not needed and are skipped, with the reason.
 const LEFT: [(&str, &str); 15] = [
     ("serial_no", "counted the changes of the web page"),
     ("heartbeat_port", "the cluster has its own port, 5405"),
@@ -82,7 +84,8 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     }
 }
 
-/// Forms the cluster if the nodes are named; returns the name of the primary.
+/// Adds the commands that form the cluster if the node names are known. Returns the name of the
+/// primary.
 fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String> {
     let primary = config.get("primary").unwrap_or_default();
     let backup = config.get("backup").filter(|address| *address != "0.0.0.0");
@@ -125,7 +128,8 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
     Some(first.clone())
 }
 
-/// Creates addresses, virtual servers and services in one group: they were on one node together.
+/// Creates the addresses, virtual servers and services in one group, because Piranha ran them all
+/// on the same node.
 fn create(config: &Block, group: &str, plan: &mut Plan) {
     let mut created = BTreeMap::new();
     let mut address = |block: &Block, key: &str, mask: &str, plan: &mut Plan| {
@@ -217,7 +221,8 @@ fn virtual_server(block: &Block, forward: &str, plan: &mut Plan) -> VirtualServe
     let time = block.get("timeout").and_then(|text| milliseconds(text, 1_000.0)).unwrap_or(10_000);
     server.set("interval", duration(time));
     server.set("timeout", duration(time));
-    // one failure is enough, and a server that returns must be up for a while
+    // In Piranha, one failed check removes a server, and it must then stay up for the `reentry`
+    // time.
     server.set("retries", "0");
     let reentry = block.get("reentry").and_then(|text| milliseconds(text, 1_000.0));
     server.set("return", duration(reentry.unwrap_or(180_000)));
@@ -260,7 +265,7 @@ fn virtual_server(block: &Block, forward: &str, plan: &mut Plan) -> VirtualServe
     server
 }
 
-/// Returns the port of a service or server as a number; the usual one where none is given.
+/// Returns the numeric port of a service or server, or `usual` if it has no valid one.
 fn port(block: &Block, usual: &str, plan: &mut Plan) -> String {
     let Some(written) = block.get("port") else { return usual.to_owned() };
     service::port(written).unwrap_or_else(|| {
@@ -277,7 +282,7 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
     if block.get("send_program").is_some() {
         let program = block.command("send_program");
         let Some(expected) = expect else { return Check::new(format!("command:{program}")) };
-        // the output had to be just this
+        // Piranha required the output to match exactly.
         let quoted = expected.replace('\'', "'\"'\"'");
         return Check::new(format!("command:test \"$({program})\" = '{quoted}'"));
     }
@@ -303,7 +308,7 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
     }
     let mut check = Check::new(format!("http:{path}"));
     match expect {
-        // the text alone decided, whatever the status
+        // Piranha compared only the text and ignored the status code.
         None | Some("HTTP") => check.options.push(("status", "any".to_owned())),
         Some(text) if text.starts_with("HTTP") => {
             let code = text.split_whitespace().find(|word| {
@@ -319,7 +324,7 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
     check
 }
 
-/// Creates a service that ran on the active node.
+/// Creates the resource for a `failover` service, which ran on the active node.
 fn failover(block: &Block, group: &str, plan: &mut Plan) {
     let command = block.all("start_cmd").join(" ");
     let words: Vec<&str> = command.split_whitespace().collect();

@@ -1,5 +1,6 @@
-//! `bench balancer`: what it costs to check many real servers, and how long clients notice the loss of a server and
-//! that of a director; beside keepalived on hosts of the same lab, with the same intervals.
+//! Implements `bench balancer`, which measures the cost of checking many real servers, and the
+//! outage after losing a server or a director. keepalived is measured in the same lab with the same
+//! intervals.
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -15,22 +16,22 @@ use crate::hosts::{Host, LabError, io_error, ip, run as run_program};
 use crate::web_client::{WebClient, ask};
 use crate::web_server::WebServer;
 
-/// How many servers are checked unless told.
+/// The default number of servers to check.
 const SERVERS: u32 = 2000;
 
-/// Where clients find our director.
+/// The virtual address of the Systole director.
 const OURS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
 
-/// The real servers of both.
+/// The real servers, shared by Systole and keepalived.
 const REAL: [Ipv4Addr; 2] = [Ipv4Addr::new(172, 25, 0, 201), Ipv4Addr::new(172, 25, 0, 202)];
 
-/// From one check of a server to the next, and from its first failure to the check that decides.
+/// The interval between checks of a server, and the delay before the retry of a failed check.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// The hosts that keepalived runs on, the one that it prefers first.
+/// The indices of the hosts that run keepalived, preferred host first.
 const KEEPALIVED: [usize; 2] = [2, 3];
 
-/// Measures all of it.
+/// Runs the whole benchmark.
 pub(crate) fn run(
     cluster: &mut Cluster,
     options: &Options,
@@ -62,7 +63,8 @@ pub(crate) fn run(
     Ok(())
 }
 
-/// The processor time of the checks. The servers are one socket of the lab, which has all addresses of a network.
+/// Measures the CPU time of the health checks. A single socket in the lab acts as all servers, by
+/// listening on a whole network.
 fn checks(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {
     ip("route add local 10.99.0.0/16 dev lo")?;
     for host in 0..2 {
@@ -93,13 +95,13 @@ fn checks(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(),
     until_idle(cluster, 0)
 }
 
-/// Has the second processor deliver what the checks send, as it does with what a network card receives. Otherwise the
-/// sender would do the work of the servers' kernels, too, because they are this one.
+/// Steers the processing of received packets to the second CPU, as a network card would. The
+/// servers share this kernel, so their work would otherwise be charged to the director.
 fn deliver_elsewhere(host: &Host) -> Result<(), LabError> {
     if std::thread::available_parallelism().map_or(1, usize::from) < 2 {
         return Ok(());
     }
-    // the lab's own network devices are in a fresh sysfs only
+    // The lab's own network devices only appear in a newly mounted sysfs.
     let steer = "mount -t sysfs lab /sys && for queue in /sys/class/net/p*/queues/rx-0/rps_cpus; do \
                  echo 2 > $queue || exit; done";
     run_program("sh", &["-c", steer])?;
@@ -114,7 +116,7 @@ fn start_server(server: usize) -> Result<WebServer, LabError> {
         .map_err(io_error("start a web server"))
 }
 
-/// Both directors check the same two servers; one of these ends, and comes back.
+/// Measures how quickly Systole and keepalived react when one of two servers stops.
 fn lost_servers(
     cluster: &Cluster,
     options: &Options,
@@ -150,7 +152,7 @@ fn lost_servers(
             let took = noticed.duration_since(died_at).unwrap_or_default();
             table.row("keepalived_notices_server_ms").add_ms(took);
         }
-        // a check that decides begins at most two intervals after the end
+        // The deciding check starts at most two intervals after the server stops.
         pause((INTERVAL * 3).saturating_sub(died.elapsed()));
         let last = client.last_failure(died).ok_or_else(|| failed("no request has failed"))?;
         table.row("requests_fail_for_ms").add_ms(last - died);
@@ -159,7 +161,7 @@ fn lost_servers(
     Ok(())
 }
 
-/// Returns a part of an interval that is another one in each run, so that the runs together have faults at all times
+/// Returns a different fraction of `interval` for each run, so that faults are spread evenly
 /// between two checks.
 fn phase(interval: Duration, run: u8, runs: u8) -> Duration {
     interval * u32::from(run) / u32::from(runs)
@@ -176,8 +178,8 @@ fn both_answer(client: &WebClient) -> Result<(), LabError> {
     Ok(())
 }
 
-/// Cuts the power of the active director twice: with both servers up, and with one that is silent like a host without
-/// power. keepalived only moves its address here, because it cannot balance without IPVS.
+/// Cuts the power of the active director twice: once with both servers up, and once with one server
+/// unreachable. keepalived only moves its address here, because it cannot balance without IPVS.
 fn lost_directors(
     cluster: &mut Cluster,
     options: &Options,
@@ -201,7 +203,7 @@ fn lost_directors(
         )?;
         let outage = lose_power(cluster, OURS, home, after)?;
         table.row(&format!("address_outage{suffix}_ms")).add_ms(outage);
-        // The first check of a silent server is still under way.
+        // The first check of the unreachable server is still running.
         let failures = (0..10).filter(|_| ask(SocketAddrV4::new(OURS, 80).into()).is_err());
         table
             .row(&format!("failed_requests_of_10{suffix}"))
@@ -215,12 +217,14 @@ fn lost_directors(
     Ok(())
 }
 
-/// Returns the time between two messages of keepalived: three missing ones are what a token is here.
+/// Returns keepalived's advertisement interval. Three missed advertisements correspond to one
+/// token.
 fn advertisements(options: &Options) -> Duration {
     Duration::from_millis(options.token_ms.unwrap_or(3000) / 3)
 }
 
-/// Waits until keepalived has called its script for the first server, and returns when that was.
+/// Waits until keepalived has run its notify script for the first server, and returns the time at
+/// which it ran.
 fn told(cluster: &Cluster, word: &str) -> Result<SystemTime, LabError> {
     let mut at = None;
     let is_told = |said: &crate::Said| {
@@ -233,8 +237,10 @@ fn told(cluster: &Cluster, word: &str) -> Result<SystemTime, LabError> {
     Ok(UNIX_EPOCH + Duration::from_nanos(at.unwrap_or_default()))
 }
 
-/// Returns a configuration for the part of keepalived that needs no IPVS, which its checks of real servers do. A script
-/// that connects to the first server stands for those; the second instance tells of its results.
+/// Returns a keepalived configuration that works without IPVS.
+///
+/// keepalived's real server checks need IPVS, so a script that connects to the first server
+/// replaces them. A second instance reports the script's results.
 fn configuration(priority: u32, token_ms: Option<u64>) -> String {
     let seconds = (token_ms.unwrap_or(3000) / 3000).max(1);
     let instance = |name: &str, number: u32, more: &str| {

@@ -1,4 +1,4 @@
-//! `bench commands`: what a person waits for who types a command, with many resources or few.
+//! Implements `bench commands`, which measures the latency of commands with few or many resources.
 
 use std::time::Instant;
 
@@ -8,7 +8,7 @@ use super::table::Table;
 use crate::cluster::Cluster;
 use crate::hosts::LabError;
 
-/// What only looks, or writes what is there already.
+/// The commands that only read, or that set a value to what it already is.
 const LOOKS: &[(&str, &str)] = &[
     ("pcs_status", "pcs status"),
     ("pcs_status_full", "pcs status --full"),
@@ -26,22 +26,23 @@ const LOOKS: &[(&str, &str)] = &[
     ("pcs_property_same", "pcs property set maintenance-mode=false"),
 ];
 
-/// What changes the configuration or needs such a change, in an order that ends where it began.
+/// The commands that change the configuration or depend on such a change. In this order, they
+/// restore the initial state.
 const CHANGES: &[(&str, &str)] = &[
     ("pcs_property_set", "pcs property set cluster-recheck-interval=10min"),
     ("pcs_property_unset", "pcs property unset cluster-recheck-interval"),
     ("pcs_resource_create", "pcs resource create bench ocf:heartbeat:Dummy"),
-    // all nodes are equally good for it, so where all others run decides
+    // All nodes score equally for this resource, so its placement depends on all other resources.
     ("pcs_resource_explain_tie", "pcs resource explain bench"),
     ("pcs_resource_update", "pcs resource update bench op monitor interval=31s"),
     ("pcs_constraint_location", "pcs constraint location bench prefers NODE=50"),
     ("pcs_constraint_delete", "pcs constraint delete location-bench-NODE-50"),
     ("pcs_resource_disable", "pcs resource disable bench"),
-    // it stands still by now: to wait for what it runs would be its agent's time
+    // The resource is already stopped, so the measurement excludes the agent's stop time.
     ("pcs_resource_delete", "pcs resource delete bench"),
 ];
 
-/// What moves resources: the command alone, not what comes of it.
+/// The commands that move resources. Only the command is timed, not the resulting transition.
 const MOVES: &[(&str, &str)] = &[
     ("pcs_node_standby", "pcs node standby NODE"),
     ("pcs_node_unstandby", "pcs node unstandby NODE"),
@@ -62,7 +63,7 @@ pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
     until_idle(cluster, 0)?;
     let last = cluster.lab.hosts().last().map(|host| host.name().to_owned()).unwrap_or_default();
     for _ in 0..options.runs {
-        // what the lab adds to each command: entering the host and starting a shell
+        // This is the lab's overhead for each command: entering the host and starting a shell.
         let entry = cluster.must(0, "true")?.took;
         table.row("nothing_ms").add_ms(entry);
         let mut measure = |name: &str, line: &str| -> Result<(), LabError> {
@@ -81,14 +82,14 @@ pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
         )?;
         for (name, line) in CHANGES.iter().chain(MOVES) {
             measure(name, line)?;
-            // what a change brings about is not to be in the way of the next command
+            // The resulting transition must not delay the next command.
             until_idle(cluster, 0)?;
         }
     }
     Ok(())
 }
 
-/// Starts the cluster with so many resources that run, and a preference for each.
+/// Starts the cluster with `count` running resources, each with a location constraint.
 fn serve_many(cluster: &Cluster, count: u32, monitors_s: u32) -> Result<(), LabError> {
     cluster.start_all()?;
     cluster.must(0, "pcs property set stonith-enabled=false")?;
@@ -108,6 +109,6 @@ fn serve_many(cluster: &Cluster, count: u32, monitors_s: u32) -> Result<(), LabE
         let file = format!("/run/{section}.xml");
         cluster.must(0, &format!("cibadmin --replace --scope {section} --xml-file {file}"))?;
     }
-    // how long that takes is what `scale` measures
+    // The start time is not recorded here, because the `scale` benchmark measures it.
     all_started(cluster, count, Instant::now(), &mut Table::default())
 }

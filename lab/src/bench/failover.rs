@@ -1,4 +1,4 @@
-//! How long an address does not answer when its node is lost, or told to give it up.
+//! Measures the outage of an address when its node is lost or put in standby.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,8 @@ use crate::cluster::Cluster;
 use crate::face::{note, pause};
 use crate::hosts::LabError;
 
-/// Takes the power from one holder after the other.
+/// Repeatedly cuts the power of the node that holds the address, then measures standby and,
+/// optionally, keepalived.
 pub(super) fn failover(
     cluster: &mut Cluster,
     options: &Options,
@@ -61,7 +62,8 @@ fn keepalived_failover(
         keepalived::set_up(cluster, host, &keepalived::address_configuration(priority, interval))?;
     }
     for run in 0..options.runs {
-        // The other host must have become the backup, and each run hits another moment of the interval.
+        // The other host must have become the backup first. Each run fails at a different point in
+        // the interval.
         let phase = interval * u32::from(run) / u32::from(options.runs);
         let outage = keepalived::outage(cluster, 0, Duration::from_secs(1) + phase)?;
         table.row("keepalived_outage_ms").add_ms(outage);
@@ -76,7 +78,7 @@ fn home(cluster: &Cluster, observer: usize) -> Result<usize, LabError> {
     cluster.home_of(observer, "ClusterIP")?.ok_or_else(|| failed("the address runs nowhere"))
 }
 
-/// Moves the address so that the wanted kind of node holds it.
+/// Moves the address to the requested kind of node if necessary, and returns that node's index.
 fn choose_holder(
     cluster: &Cluster,
     wanted: Holder,
@@ -101,7 +103,7 @@ fn choose_holder(
     if now == target { Ok(now) } else { Err(failed("the address does not move where it should")) }
 }
 
-/// The outage that an orderly `pcs node standby` of the holder causes.
+/// Measures the outage caused by `pcs node standby` on the node that holds the address.
 fn standby(cluster: &Cluster, observer: usize, table: &mut Table) -> Result<(), LabError> {
     let holder = home(cluster, observer)?;
     let name = cluster.lab.hosts()[holder].name().to_owned();

@@ -1,4 +1,4 @@
-//! `bench journal`: what it costs a node to keep the events of its cluster.
+//! Implements `bench journal`, which measures the CPU cost of recording cluster events on a node.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -10,19 +10,19 @@ use crate::cluster::Cluster;
 use crate::face::pause;
 use crate::hosts::{Host, LabError};
 
-/// The figure is for so many events a second.
+/// The events per second to which the result is scaled.
 const RATE: f64 = 50.0;
 
-/// How long each look at processor time is.
+/// The duration of each CPU time measurement.
 const WINDOW: Duration = Duration::from_secs(10);
 
-/// Each refresh of a resource makes five events or so.
+/// The interval between resource refreshes. Each refresh causes about five events.
 const REFRESH_EVERY: Duration = Duration::from_millis(100);
 
 const EVENTS: &str = "cat /var/lib/pacemaker/events/* | wc -l";
 
-/// Has a resource probed again and again, and measures a node that neither decides nor runs it. The figure is an upper
-/// limit: that node follows the status section, too.
+/// Reprobes a resource repeatedly, and measures a node that is not the DC and does not run the
+/// resource. The result is an upper bound, because that node also applies status updates.
 pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {
     cluster.start_all()?;
     cluster.must(0, "pcs property set stonith-enabled=false")?;
@@ -54,7 +54,8 @@ pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
     Ok(())
 }
 
-/// Does something at a steady pace for a while, and returns which share of a core a host's node daemon used meanwhile.
+/// Calls `step` at a steady rate for one measurement window. Returns the fraction of a core that
+/// the host's node daemon used in that time.
 fn share_of_a_core(
     host: &Host,
     mut step: impl FnMut() -> Result<(), LabError>,
@@ -68,7 +69,8 @@ fn share_of_a_core(
     Ok(processor_time(host)?.saturating_sub(before).div_duration_f64(began.elapsed()))
 }
 
-/// Returns how long the threads of the node daemon have run; ticks are too coarse for a fraction of a percent.
+/// Returns the CPU time of the node daemon's threads. It reads `schedstat`, because clock ticks are
+/// too coarse for fractions of a percent.
 fn processor_time(host: &Host) -> Result<Duration, LabError> {
     let mut nanoseconds = 0;
     for pid in host.processes_like("systole node")? {

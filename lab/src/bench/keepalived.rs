@@ -1,4 +1,4 @@
-//! keepalived on the hosts of the lab, for comparison.
+//! Runs keepalived on the lab's hosts for comparison.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -27,7 +27,8 @@ fn start(cluster: &Cluster, host: usize) -> Result<(), LabError> {
     cluster.must(host, "keepalived --vrrp --no-syslog >/dev/null 2>&1").map(drop)
 }
 
-/// Cuts the power of the preferred host and boots it again. Returns how long the address did not answer.
+/// Cuts the power of the preferred host and boots it again. Returns the duration of the address
+/// outage.
 pub(super) fn outage(
     cluster: &mut Cluster,
     home: usize,

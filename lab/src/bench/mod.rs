@@ -1,5 +1,5 @@
-//! The benchmarks: each figure as minimum, median and maximum of several runs, on real hosts made of
-//! namespaces, with the commands and packets that anybody else would use.
+//! The benchmarks. They run on hosts made of namespaces, use ordinary commands and packets, and
+//! report the minimum, median and maximum of several runs.
 
 mod balancer;
 mod commands;
@@ -26,7 +26,7 @@ use crate::face::{note, own_arguments, pause, run_in_lab};
 use crate::hosts::LabError;
 use crate::power::PowerSwitch;
 
-/// How long the fence agent takes.
+/// The simulated run time of the fence agent.
 const AGENT_TIME: Duration = Duration::from_millis(50);
 
 /// Runs a benchmark: `systole bench WHAT`.
@@ -138,7 +138,7 @@ fn pss_kib(pid: i32) -> u64 {
         .unwrap_or(0)
 }
 
-/// How many resources `scale` starts unless told.
+/// The default number of resources in the `scale` benchmark.
 const SCALE_RESOURCES: u32 = 1000;
 
 fn scale(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {

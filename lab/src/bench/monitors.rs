@@ -1,4 +1,5 @@
-//! `bench monitors`: what it costs a node to look after many addresses.
+//! Implements `bench monitors`, which measures the CPU cost of monitoring many addresses on one
+//! node.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -10,10 +11,10 @@ use crate::cluster::Cluster;
 use crate::face::pause;
 use crate::hosts::{Host, LabError};
 
-/// How many addresses there are unless told.
+/// The default number of addresses.
 const ADDRESSES: u32 = 1000;
 
-/// How long each look at processor time is.
+/// The duration of each CPU time measurement.
 const WINDOW: Duration = Duration::from_secs(10);
 
 /// Puts all addresses on the first host and measures its executor, agents included.
@@ -35,11 +36,12 @@ pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
     Ok(())
 }
 
-/// Looks for a while at the processor time of a host's processes with these words in their command lines.
+/// Measures the CPU usage of a host's processes whose command line contains `process`, as a
+/// percentage of one core.
 pub(crate) fn percent_of_a_core(host: &Host, process: &str) -> Result<f64, LabError> {
     let (began, before) = (Instant::now(), ticks(host, process)?);
     pause(WINDOW);
-    // a tick is a hundredth of a second, so these are hundredths of a core
+    // A tick is 1/100 s, so ticks per second equal the percentage of a core.
     let spent = f64::from(ticks(host, process)?.saturating_sub(before));
     let percent = spent / began.elapsed().as_secs_f64();
     Ok((percent * 100.0).round() / 100.0)
@@ -64,12 +66,13 @@ fn addresses(count: u32, monitors_s: u32) -> String {
     resources
 }
 
-/// Returns the processor time of such processes and of those that they have run.
+/// Returns the CPU ticks of the processes whose command line contains `process`, including their
+/// reaped children.
 fn ticks(host: &Host, process: &str) -> Result<u32, LabError> {
     let mut total = 0;
     for pid in host.processes_like(process)? {
         let text = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-        // the name in brackets may have spaces; utime to cstime are fields 14 to 17
+        // The command name in parentheses may contain spaces. `utime` to `cstime` are fields 14 to 17.
         let fields = text.rsplit(')').next().unwrap_or_default().split_whitespace();
         total += fields.skip(11).take(4).filter_map(|field| field.parse::<u32>().ok()).sum::<u32>();
     }

@@ -85,7 +85,7 @@ pub(crate) enum Holder {
     Other,
 }
 
-/// A token in milliseconds, or none for the default of the machine.
+/// A token timeout in milliseconds, or `None` for the machine's default.
 #[derive(Clone, Copy, Debug)]
 struct Token(Option<u64>);
 
@@ -95,7 +95,7 @@ impl Token {
     }
 }
 
-/// What is measured and how.
+/// The resolved settings of a benchmark run.
 #[derive(Clone, Debug)]
 pub(crate) struct Options {
     pub(crate) what: Benchmark,
@@ -105,7 +105,7 @@ pub(crate) struct Options {
     pub(crate) own_agents: bool,
     pub(crate) holder: Holder,
     pub(crate) fencing: bool,
-    /// `advert_int` of the keepalived that `failover` is compared with.
+    /// The `advert_int` of the keepalived setup with which `failover` is compared.
     pub(crate) keepalived_interval: Option<Duration>,
     pub(crate) resources: Option<u32>,
     pub(crate) monitors_s: u32,
@@ -118,7 +118,7 @@ impl From<&Arguments> for Options {
         let default_token_ms = if is_balancer { 3000 } else { 1000 };
         Self {
             what: given.what,
-            // two of ours and two for keepalived
+            // Two hosts run Systole, and two run keepalived.
             nodes: if is_balancer { 4 } else { given.nodes },
             runs: given.runs,
             token_ms: given.token.map_or(Some(default_token_ms), |token| token.0),

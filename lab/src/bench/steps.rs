@@ -1,4 +1,4 @@
-//! What several benchmarks do with a cluster.
+//! Steps shared by several benchmarks.
 
 use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
@@ -12,10 +12,10 @@ use crate::probe::Prober;
 
 pub(super) const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
 
-/// A run that takes longer has failed.
+/// The timeout of a benchmark step.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
 
-/// Starts the cluster with one address that is up and answers.
+/// Starts the cluster with one floating address, and waits until the address responds.
 pub(crate) fn serve_address(cluster: &Cluster, options: &Options) -> Result<(), LabError> {
     cluster.start_all()?;
     cluster.must(0, "pcs cluster enable --all")?;
@@ -50,8 +50,8 @@ pub(crate) fn failed(reason: &str) -> LabError {
     LabError::Command { command: "bench".to_owned(), reason: reason.to_owned() }
 }
 
-/// Cuts the power of the host that has an address, some time after the address has answered. Returns how long it did
-/// not answer then.
+/// Waits until `address` responds, waits for `after`, then cuts the power of the host that holds
+/// it. Returns the duration of the outage.
 pub(crate) fn lose_power(
     cluster: &mut Cluster,
     address: Ipv4Addr,
@@ -78,7 +78,8 @@ pub fn until_idle(cluster: &Cluster, observer: usize) -> Result<(), LabError> {
     cluster.must(observer, "crm_resource --wait --timeout=60s").map(drop)
 }
 
-/// Returns a section of so many resources: `d1` and so on, each with a monitor so often.
+/// Returns a `<resources>` section with `count` Dummy resources named `d1`, `d2` and so on, each
+/// monitored every `monitors_s` seconds.
 pub(crate) fn dummies(count: u32, monitors_s: u32) -> String {
     let mut resources = String::from("<resources>");
     for number in 1..=count {
@@ -92,7 +93,8 @@ pub(crate) fn dummies(count: u32, monitors_s: u32) -> String {
     resources
 }
 
-/// Waits until so many resources are started, and notes how long each look takes.
+/// Waits until the given number of resources have started, and records the duration of each status
+/// query.
 pub(crate) fn all_started(
     cluster: &Cluster,
     resources: u32,

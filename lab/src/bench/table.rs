@@ -1,4 +1,4 @@
-//! Figures and how they are printed.
+//! Collects and prints benchmark results.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use super::options::Options;
 use crate::face::out;
 
-/// Figures of one kind, in the order they were taken.
+/// The samples of one measurement, in the order in which they were taken.
 #[derive(Clone, Debug, Default)]
 pub struct Figures {
     all: Vec<f64>,
@@ -22,8 +22,7 @@ impl Figures {
         self.all.push(figure);
     }
 
-    /// Returns minimum, median and maximum; the median of an even number is the mean of the two
-    /// in the middle.
+    /// Returns the minimum, median and maximum, or `None` if there are no samples.
     fn summary(&self) -> Option<(f64, f64, f64)> {
         let mut sorted = self.all.clone();
         sorted.sort_by(f64::total_cmp);
@@ -38,7 +37,7 @@ impl Figures {
     }
 }
 
-/// A table of figures by name, in the order they came.
+/// A table of named measurements, in insertion order.
 #[derive(Debug, Default)]
 pub struct Table {
     rows: Vec<(String, Figures)>,

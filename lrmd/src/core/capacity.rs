@@ -1,21 +1,21 @@
-//! How many agents run at once: by the cores of this node, its load, and what the cluster allows.
+//! Limits the number of concurrent agents based on CPU cores, load and cluster properties.
 
 use model::ExecutorPolicy;
 
-/// Agents that run at once however busy the node is, so that one that hangs does not hold up all others.
+/// The lowest limit that high load can impose, so that one hung agent does not block all others.
 const ALWAYS: usize = 2;
 
-/// See the module.
+/// The inputs that determine how many agents may run at once.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Capacity {
     cores: usize,
-    /// `PCMK_node_action_limit` of this node, which counts more than the cluster's property.
+    /// This node's `PCMK_node_action_limit`, which overrides the cluster property.
     own_limit: Option<usize>,
-    /// `node-action-limit`.
+    /// The `node-action-limit` cluster property.
     cluster_limit: Option<usize>,
-    /// `load-threshold`, in percent of all cores.
+    /// The `load-threshold` cluster property, in percent of all cores.
     load_threshold: Option<u32>,
-    /// The load now, in percent of all cores.
+    /// The current load, in percent of all cores.
     load: u32,
 }
 
@@ -38,7 +38,8 @@ impl Capacity {
         self.own_limit.or(self.cluster_limit).unwrap_or(self.cores * 2).max(1)
     }
 
-    /// Returns how many may run now: above the threshold fewer, in proportion.
+    /// Returns how many agents may run now. Above the load threshold, the limit shrinks in
+    /// proportion to the load.
     pub(crate) fn now(&self) -> usize {
         let most = self.most();
         let Some(threshold) = self.load_threshold.filter(|threshold| *threshold < self.load) else {

@@ -1,40 +1,41 @@
-//! Digests of an operation's parameters, as Pacemaker records them, so that a changed
-//! parameter leads to the same decision between restart, reload and nothing.
+//! Pacemaker-compatible digests of operation parameters.
+//!
+//! The scheduler compares them to decide whether a parameter change requires a restart, a reload or
+//! no action.
 
 use cib::digest::Parameters;
 use model::Operation;
 
-/// Whether and how an agent can take new parameters without a restart.
+/// An agent's support for applying new parameters without a restart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Reload {
-    /// It cannot.
+    /// The agent does not support reloading.
     #[default]
     None,
-    /// OCF 1.0: it has a `reload` action; parameters marked `unique` need a restart.
+    /// The agent has an OCF 1.0 `reload` action. Changing a `unique` parameter requires a restart.
     Legacy,
-    /// OCF 1.1: it has `reload-agent`; parameters not marked `reloadable` need a restart.
+    /// The agent has an OCF 1.1 `reload-agent` action. Changing a parameter that is not
+    /// `reloadable` requires a restart.
     Agent,
 }
 
-/// What an agent's metadata says of one parameter.
+/// The properties of one parameter, from the agent's metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ParameterTraits {
-    /// Its name.
     pub name: String,
-    /// `unique="1"` or a unique group.
+    /// `true` if the parameter has `unique="1"` or belongs to a unique group.
     pub unique: bool,
-    /// `reloadable="1"`.
+    /// `true` if the parameter has `reloadable="1"`.
     pub reloadable: bool,
-    /// `private="1"`: must not be seen.
+    /// `true` if the parameter has `private="1"`, so its value must not be shown.
     pub private: bool,
 }
 
-/// What an agent's metadata says that matters to histories.
+/// The parts of an agent's metadata that are needed to compute operation digests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AgentTraits {
-    /// How it reloads.
     pub reload: Reload,
-    /// Its parameters, in the metadata's order.
+    /// The agent's parameters, in metadata order.
     pub parameters: Vec<ParameterTraits>,
 }
 
@@ -46,8 +47,10 @@ pub(crate) struct Digests {
     pub(crate) secure: Option<(String, String)>,
 }
 
-/// Computes what goes into an operation's history entry. `traits` is `None` while an agent's
-/// metadata is not known: then there is neither restart nor secure digest.
+/// Computes the digests for an operation's history entry.
+///
+/// `traits` is `None` if the agent's metadata is unknown. In that case, the restart and secure
+/// digests are omitted.
 pub(crate) fn digests(operation: &Operation, traits: Option<&AgentTraits>) -> Digests {
     let digest = |which: Parameters<'_>| {
         let parameters = operation.parameters.iter();
@@ -78,7 +81,8 @@ fn names(traits: &AgentTraits, keep: impl Fn(&&ParameterTraits) -> bool) -> Vec<
     traits.parameters.iter().filter(keep).map(|parameter| parameter.name.as_str()).collect()
 }
 
-/// Every word with a space on each side, so that a search for ` NAME ` finds it.
+/// Joins the names with a space on both sides of each, so that a search for ` NAME ` matches whole
+/// names.
 fn word_list(names: &[&str]) -> String {
     names.iter().map(|name| format!(" {name} ")).collect()
 }

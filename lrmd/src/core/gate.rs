@@ -1,17 +1,17 @@
-//! Whose commands are taken: the highest authority seen, and what an inquorate side may ask.
+//! Accepts or refuses commands based on their authority and on quorum.
 
 use model::{Authority, OperationName};
 
-/// Why a command was not taken.
+/// The reason for refusing a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Refusal {
-    /// Its authority is lower than the highest seen.
+    /// The command's authority is lower than the highest seen.
     Outranked,
-    /// It could start something, and this node's side has no quorum.
+    /// The command could activate a resource, and this node's partition has no quorum.
     Inquorate,
 }
 
-/// The door through which every command comes.
+/// The authority and quorum check that every command from a DC must pass.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Gate {
     highest: Authority,
@@ -24,23 +24,26 @@ impl Gate {
         self.highest
     }
 
-    /// Sets what the node daemon says of quorum. Until it has said something there is none.
+    /// Sets the quorum state reported by the node daemon. The initial state is no quorum.
     pub(crate) fn set_quorate(&mut self, quorate: bool) {
         self.quorate = quorate;
     }
 
-    /// Takes over the highest authority that an earlier executor has seen.
+    /// Restores the highest authority seen by a previous executor.
     pub(crate) fn restore(&mut self, authority: Authority) {
         self.highest = self.highest.max(authority);
     }
 
-    /// Forgets the highest authority: it came from a log that is void.
+    /// Resets the highest authority, because the replicated log that it came from is no longer
+    /// valid.
     pub(crate) fn begin_anew(&mut self) {
         self.highest = Authority::default();
     }
 
-    /// Lets a join in unless a later lineage or term has been here. A join counts from sequence
-    /// 0, so the same DC may join again; the mark never sinks.
+    /// Accepts a join unless a later generation or term has been seen.
+    ///
+    /// A join starts at sequence 0, so the sequence is ignored to let the same DC rejoin. The
+    /// highest authority never decreases.
     pub(crate) fn join(&mut self, authority: Authority) -> Result<(), Refusal> {
         if (authority.generation, authority.term) < (self.highest.generation, self.highest.term) {
             return Err(Refusal::Outranked);
@@ -49,7 +52,8 @@ impl Gate {
         Ok(())
     }
 
-    /// Lets a command in that can only make things safer (cancel, forget).
+    /// Accepts a command unless its authority is stale. Quorum is not checked, so this suits safe
+    /// commands such as cancel and forget.
     pub(crate) fn command(&mut self, authority: Authority) -> Result<(), Refusal> {
         if authority < self.highest {
             return Err(Refusal::Outranked);
@@ -58,7 +62,8 @@ impl Gate {
         Ok(())
     }
 
-    /// Lets an operation in: without quorum only what cannot make a resource active.
+    /// Accepts an operation unless its authority is stale, or it could activate a resource without
+    /// quorum.
     pub(crate) fn execute(
         &mut self,
         authority: Authority,

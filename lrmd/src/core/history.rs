@@ -1,28 +1,30 @@
-//! What one resource's operations came to on this node.
+//! The operation history of one resource on this node.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use model::{AgentAction, ExecStatus, OpRecord, OperationName};
 
-/// Results kept to answer a repeated request by its transition key: a plan holds at most a
-/// handful of actions on one resource and node (start, monitors, notifications).
+/// The number of results kept to respond to duplicate requests, matched by transition key.
+///
+/// A transition has only a few actions per resource and node (start, monitors, notifications).
 const FINISHED_MAX: usize = 16;
 
-/// The results of one resource that a new DC must know.
+/// The operation results of one resource that are reported to a new DC.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {
-    /// Grows with each entry; tells the order in which results came.
+    /// A counter that orders the results by arrival.
     arrivals: u64,
     last: Option<(u64, OpRecord)>,
     last_failure: Option<(u64, OpRecord)>,
-    /// `migrate_to` and `migrate_from`: their history matters to more than one node.
+    /// The results of `migrate_to` and `migrate_from`, kept separately because they affect more
+    /// than one node.
     migrations: BTreeMap<AgentAction, (u64, OpRecord)>,
     recurring: BTreeMap<OperationName, (u64, OpRecord)>,
     finished: VecDeque<OpRecord>,
 }
 
 impl History {
-    /// Takes a result in.
+    /// Records a result.
     pub(crate) fn add(&mut self, record: &OpRecord) {
         self.finished.retain(|known| known.transition_key != record.transition_key);
         if self.finished.len() >= FINISHED_MAX {
@@ -55,13 +57,13 @@ impl History {
         self.last = Some(entry);
     }
 
-    /// Forgets a recurring operation that was cancelled.
+    /// Removes the results of a cancelled recurring operation.
     pub(crate) fn cancelled(&mut self, name: &OperationName) {
         self.recurring.remove(name);
         self.finished.retain(|record| record.name() != *name);
     }
 
-    /// Forgets what is known of one operation.
+    /// Removes all results of one operation.
     pub(crate) fn forget(&mut self, name: &OperationName) {
         let other = |(_, record): &(u64, OpRecord)| record.name() != *name;
         self.last = self.last.take().filter(other);
@@ -71,7 +73,7 @@ impl History {
         self.finished.retain(|record| record.name() != *name);
     }
 
-    /// Returns the result that this action of this plan already had here.
+    /// Returns the recorded result with this transition key, if any.
     pub(crate) fn answer(&self, transition_key: &str) -> Option<&OpRecord> {
         self.finished.iter().find(|record| record.transition_key == transition_key)
     }
@@ -81,7 +83,7 @@ impl History {
         self.recurring.get(name).map(|(_, record)| record)
     }
 
-    /// Returns all that must be known, in the order in which it came.
+    /// Returns the results to report to a new DC, in order of arrival.
     pub(crate) fn records(&self) -> Vec<OpRecord> {
         let mut entries: Vec<&(u64, OpRecord)> = self
             .last
@@ -95,7 +97,6 @@ impl History {
         entries.into_iter().map(|(_, record)| record.clone()).collect()
     }
 
-    /// Tells whether there is nothing to remember.
     pub(crate) fn is_empty(&self) -> bool {
         self.last.is_none()
             && self.last_failure.is_none()

@@ -1,4 +1,4 @@
-//! What the executor is told and what it asks of its caller.
+//! The executor's input events and output effects.
 
 use std::sync::Arc;
 
@@ -10,162 +10,133 @@ use model::{
 use super::digests::AgentTraits;
 use super::lane::Started;
 
-/// What this executor is and may do.
+/// The executor's identity and limits.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// This boot.
+    /// The ID of the host's current boot.
     pub boot: BootId,
-    /// This incarnation.
+    /// The ID of this executor incarnation.
     pub executor: ExecutorId,
-    /// Processors of this node.
+    /// The number of CPU cores on this node.
     pub cores: usize,
-    /// Processes at once for what was asked for, and the same number again for repetitions, so
-    /// that hanging monitors cannot keep a stop from running; none = as the cluster says.
+    /// The maximum number of concurrent processes, or `None` to use the cluster's setting.
+    ///
+    /// The limit applies separately to requested operations and to repeated monitors, so that hung
+    /// monitors cannot block a stop.
     pub processes_max: Option<usize>,
-    /// The first call id to give out; at least 1.
+    /// The first call ID to assign. At least 1.
     pub next_call: i64,
-    /// Whether a recurring operation that fails the same way again is told again. Pacemaker
-    /// tells changes only.
+    /// `true` to report every identical failure of a recurring operation. Pacemaker reports only
+    /// changes.
     pub repeat_failures: bool,
 }
 
-/// Names one execution of an operation.
+/// The identifier of one execution of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Token(pub u64);
 
-/// How an execution ended.
+/// The result of an execution.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
-    /// `Done` where the agent returned a code, else what went wrong.
+    /// `Done` if the agent returned an exit code, otherwise the kind of failure.
     pub status: ExecStatus,
     /// The OCF code.
     pub rc: i32,
-    /// What the agent or its executor says about it.
+    /// The explanation from the agent or the executor.
     pub exit_reason: String,
-    /// Milliseconds it ran.
+    /// The execution time in milliseconds.
     pub exec_time_ms: u64,
 }
 
 impl Outcome {
-    /// What was seen to be as it should.
+    /// Returns a successful outcome.
     pub fn ok() -> Self {
         let rc = OcfCode::Ok.code();
         Self { status: ExecStatus::Done, rc, exit_reason: String::new(), exec_time_ms: 0 }
     }
 }
 
-/// What the executor is told.
+/// An input to the executor.
 #[derive(Clone, Debug)]
 pub enum Event {
-    /// A node daemon has come; an earlier one is gone.
+    /// A node daemon has connected, replacing any previous one.
     Connected,
-    /// The node daemon is gone.
+    /// The node daemon has disconnected.
     Disconnected,
-    /// The node daemon wants something.
+    /// A command from the node daemon.
     Command(ExecutorCommand),
     /// A process ended, or could not be started.
-    Exited {
-        /// Which one.
-        token: Token,
-        /// How.
-        outcome: Outcome,
-    },
-    /// What an agent's metadata says; told before the result it is needed for.
-    Described {
-        /// The agent.
-        agent: AgentSpec,
-        /// Its traits.
-        traits: Arc<AgentTraits>,
-    },
-    /// An operation of a former incarnation still runs under its runner, or ended meanwhile. Answered
-    /// by [`Effect::Watch`]. Told before the first node daemon comes.
+    Exited { token: Token, outcome: Outcome },
+    /// An agent's metadata has been read. This event precedes the result that needs the metadata.
+    Described { agent: AgentSpec, traits: Arc<AgentTraits> },
+    /// An operation from a previous executor incarnation was found, either still running or
+    /// finished.
+    ///
+    /// The executor responds with [`Effect::Watch`]. This event is sent before the first node
+    /// daemon connects.
     TakenUp {
-        /// Its call id in that incarnation.
+        /// The call ID that the previous incarnation assigned.
         call_id: i64,
-        /// The operation.
         operation: Arc<Operation>,
-        /// Milliseconds since it began.
+        /// The time since the operation started, in milliseconds.
         ran_ms: u64,
     },
-    /// What a former incarnation remembered of a resource it started.
-    Remembered {
-        /// The resource.
-        resource: ResourceId,
-        /// With what it was started.
-        started: Started,
-    },
-    /// The last [`Effect::StoreAuthority`] of an earlier executor in this boot. Told before the first command.
+    /// The stored start parameters of a resource that a previous incarnation started.
+    Remembered { resource: ResourceId, started: Started },
+    /// The last [`Effect::StoreAuthority`] of a previous executor in this boot. Sent before the
+    /// first command.
     StoredAuthority(Authority),
-    /// How busy this node is.
+    /// The current load of this node.
     Load {
-        /// Processes that run or want to, in percent of the cores.
+        /// The number of running or runnable processes, in percent of the number of cores.
         percent: u32,
     },
     /// Time passed.
     Tick,
 }
 
-/// What the caller must do.
+/// An action that the caller must perform.
 #[allow(clippy::large_enum_variant, reason = "a handful at a time, consumed at once")]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Start an agent; answer with [`Event::Exited`].
+    /// Start an agent, and report its result with [`Event::Exited`].
     Spawn {
-        /// Names the execution.
         token: Token,
-        /// The operation's number; one for all repetitions of it.
+        /// The call ID, shared by all runs of a recurring operation.
         call_id: i64,
-        /// What to run.
         operation: Arc<Operation>,
     },
-    /// Answer with [`Event::Exited`] when the runner of this call of a former incarnation has ended.
-    Watch {
-        /// Names the execution.
-        token: Token,
-        /// The operation's number.
-        call_id: i64,
-    },
+    /// Wait for the runner process of a previous incarnation's call to end, then send
+    /// [`Event::Exited`].
+    Watch { token: Token, call_id: i64 },
     /// End an execution early.
-    Kill {
-        /// Which one.
-        token: Token,
-    },
-    /// Tell the node daemon, if one is there.
+    Kill { token: Token },
+    /// Send a report to the node daemon, if one is connected.
     Report(ExecutorReport),
-    /// The node daemon has recorded this call: what is kept of it on disk may go.
-    Discard {
-        /// The operation's number.
-        call_id: i64,
-    },
-    /// Keep with what a resource was started (`None`: it is stopped) for a later incarnation.
+    /// Delete this call's files, because the node daemon has recorded the result.
+    Discard { call_id: i64 },
+    /// Store a resource's start parameters for a later executor incarnation.
     Remember {
-        /// The resource.
         resource: ResourceId,
-        /// With what it was started.
+        /// The start parameters, or `None` if the resource is stopped.
         started: Option<Started>,
     },
-    /// Keep this authority for the next executor in this boot. It changes once per term, not with each command.
+    /// Store this authority for the next executor in this boot. Emitted once per term, not for each
+    /// command.
     StoreAuthority(Authority),
     /// Write a line to the log.
-    Log {
-        /// How loud.
-        level: Level,
-        /// About which resource.
-        resource: Option<ResourceId>,
-        /// What happened.
-        text: String,
-    },
+    Log { level: Level, resource: Option<ResourceId>, text: String },
 }
 
-/// How loud a log line is.
+/// The severity of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// For developers.
+    /// Details for developers.
     Debug,
-    /// One decision.
+    /// A normal decision or action.
     Info,
-    /// Something to look at.
+    /// A condition that may need attention.
     Warn,
-    /// Something is wrong.
+    /// A failure.
     Error,
 }

@@ -1,4 +1,5 @@
-//! One resource on this node: what waits, what recurs, what runs, and what it came to.
+//! The state of one resource on this node: its queued, recurring and running operations and its
+//! history.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -11,11 +12,13 @@ use super::Token;
 use super::history::History;
 use super::pace::Pace;
 
-/// Operations that may wait for one resource. A plan sends a handful of actions per resource
-/// and node; 64 means that plan after plan arrives while one agent hangs.
+/// The maximum number of queued operations per resource.
+///
+/// A transition sends only a few actions per resource and node, so the limit is reached only if
+/// many transitions arrive while an agent hangs.
 pub(crate) const QUEUE_MAX: usize = 64;
 
-/// An operation that waits for its turn.
+/// An operation with its call ID and scheduling times.
 #[derive(Clone, Debug)]
 pub(crate) struct Job {
     pub(crate) operation: Arc<Operation>,
@@ -25,46 +28,47 @@ pub(crate) struct Job {
     pub(crate) arrival: u64,
 }
 
-/// An operation that is repeated.
+/// The state of a recurring operation.
 #[derive(Clone, Debug)]
 pub(crate) struct Recurring {
     pub(crate) job: Job,
     pub(crate) next_at: Monotonic,
-    /// What the node daemon was told last.
+    /// The status and return code last reported to the node daemon.
     pub(crate) told: Option<(ExecStatus, i32)>,
     pub(crate) runs: u64,
     pub(crate) pace: Pace,
 }
 
-/// With what a resource was started: what its stop and demotion must use, whatever the document says by now.
+/// The agent and parameters that a resource was started with. Stop and demote must use them even if
+/// the CIB has changed since.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Started {
-    /// The agent that started it.
     pub agent: AgentSpec,
-    /// Its parameters, without meta attributes.
+    /// The instance parameters, without meta attributes.
     pub parameters: BTreeMap<String, String>,
 }
 
-/// What is known of the resource itself.
+/// The last known state of a resource.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Activity {
     #[default]
     Inactive,
-    /// Perhaps active: what is not known to be stopped counts as running.
+    /// The resource may be active. A resource counts as running until it is known to be stopped.
     Active,
     Promoted,
 }
 
-/// When a lane wants a process, and of which kind.
+/// The scheduling data of a lane's next operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Wish {
     pub(crate) at: Monotonic,
     pub(crate) arrival: u64,
-    /// A repetition, as opposed to something the node daemon waits for.
+    /// `true` for a repeated run of a recurring operation, `false` if the node daemon is waiting
+    /// for the result.
     pub(crate) repeat: bool,
 }
 
-/// Everything about one resource.
+/// The operation queue and state of one resource. A lane runs one operation at a time.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lane {
     pub(crate) queue: VecDeque<Job>,
@@ -73,23 +77,26 @@ pub(crate) struct Lane {
     pub(crate) history: History,
     pub(crate) started: Option<Started>,
     pub(crate) activity: Activity,
-    /// Order in which resources became active; stops without a node daemon go the other way.
+    /// The resource's position in activation order. If the node daemon is lost, resources are
+    /// stopped in reverse order.
     pub(crate) activated: u64,
-    /// The last operation that ran: a model for a stop nobody asked for.
+    /// The last operation that ran, used as a template when the executor stops the resource on its
+    /// own.
     pub(crate) latest: Option<Arc<Operation>>,
     pub(crate) longest_timeout_ms: u64,
-    /// The wish that stands in the index.
+    /// This lane's current entry in the executor's scheduling index.
     pub(crate) indexed: Option<Wish>,
 }
 
-/// What runs next.
+/// The next job to run in a lane.
 pub(crate) enum Turn {
     Once(Job),
     Repeat(Job),
 }
 
 impl Lane {
-    /// Tells when this lane wants a process next. What was asked for goes before repetitions.
+    /// Returns when this lane's next operation is due, or `None` if the lane is busy or has no
+    /// work. Queued operations take priority over recurring ones.
     pub(crate) fn wish(&self) -> Option<Wish> {
         if self.active.is_some() {
             return None;
@@ -104,7 +111,7 @@ impl Lane {
         })
     }
 
-    /// Takes what the wish was for.
+    /// Takes the next job to run.
     pub(crate) fn take_turn(&mut self) -> Option<Turn> {
         if let Some(job) = self.queue.pop_front() {
             return Some(Turn::Once(job));
@@ -120,8 +127,10 @@ impl Lane {
         self.recurring.values().min_by_key(|recurring| (recurring.next_at, recurring.job.arrival))
     }
 
-    /// Returns what a stop or demotion must be given: the parameters the resource was started with. Of a resource
-    /// that was deleted the cluster knows none any more.
+    /// For a stop or demote, substitutes the parameters that the resource was started with. Other
+    /// operations are returned unchanged.
+    ///
+    /// The CIB no longer has the parameters of a deleted resource.
     pub(crate) fn with_start_parameters(&self, operation: &Arc<Operation>) -> Arc<Operation> {
         let takes_down = matches!(operation.action, AgentAction::Stop | AgentAction::Demote);
         let Some(started) = self.started.as_ref().filter(|_| takes_down) else {
@@ -138,8 +147,8 @@ impl Lane {
         Arc::new(replaced)
     }
 
-    /// Learns from a result what the resource does now. Returns whether the parameters to
-    /// remember for its stop have changed.
+    /// Updates the resource's state from a result. Returns `true` if the stored start parameters
+    /// changed.
     pub(crate) fn learn(&mut self, operation: &Operation, record: &OpRecord, order: u64) -> bool {
         use AgentAction::{
             Demote, MigrateFrom, Monitor, Promote, Reload, ReloadAgent, Start, Stop,
@@ -163,7 +172,8 @@ impl Lane {
         if was == Activity::Inactive && self.activity != Activity::Inactive {
             self.activated = order;
         }
-        // Also a failed start: half of it may be there, and must be stopped as it was begun.
+        // A failed start also counts, because the resource may be partly active and must be stopped
+        // with the same parameters.
         let begins = matches!(record.action, Start | MigrateFrom);
         if record.is_unexpected() && !begins {
             return false;
@@ -191,7 +201,7 @@ impl Lane {
         changed
     }
 
-    /// Tells whether nothing is left to know about this resource.
+    /// Returns `true` if the lane holds no state and can be dropped.
     pub(crate) fn is_blank(&self) -> bool {
         self.queue.is_empty()
             && self.recurring.is_empty()

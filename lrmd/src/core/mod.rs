@@ -1,7 +1,9 @@
-//! Runs a node's operations: one at a time per resource, recurring ones by timers.
+//! The executor's state machine, which runs one operation at a time per resource and schedules
+//! recurring operations.
 //!
-//! Sans-io: the caller tells what happened and when, and carries out the effects it gets back.
-//! The caller calls [`Executor::handle`] with [`Event::Tick`] no later than [`Executor::next_wake`].
+//! It performs no I/O. The caller passes in events with the current time and executes the returned
+//! effects. The caller must call [`Executor::handle`] with [`Event::Tick`] no later than
+//! [`Executor::next_wake`].
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
@@ -40,19 +42,21 @@ use pace::Pace;
 use results::STUCK_MS;
 use without_daemon::WithoutDaemon;
 
-/// How long it may take to hear from the runner of an operation of a former incarnation, in milliseconds.
+/// The minimum time to wait for the result of an operation inherited from a previous incarnation,
+/// in milliseconds.
 const TAKING_UP_MS: u64 = 2_000;
 
-/// Why an execution is being ended.
+/// The reason for killing an execution.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Ending {
-    /// Its time is up.
+    /// The operation timed out.
     Late,
-    /// Nobody wants it any more; the key that asked for the cancellation, if one did.
+    /// The operation was cancelled. Holds the transition key of the cancel request, if there was
+    /// one.
     Cancelled(Option<String>),
 }
 
-/// A process.
+/// A running operation.
 #[derive(Clone, Debug)]
 struct Running {
     job: Job,
@@ -63,7 +67,7 @@ struct Running {
     ending: Option<Ending>,
 }
 
-/// Both clocks at one instant.
+/// The current monotonic and wall-clock time.
 #[derive(Clone, Copy, Debug)]
 struct Now {
     at: Monotonic,
@@ -79,7 +83,8 @@ pub struct Executor {
     lanes: BTreeMap<ResourceId, Lane>,
     running: BTreeMap<Token, Running>,
     repeats_running: usize,
-    /// Lanes that want a process, by when and in order of arrival: asked for, and repetitions.
+    /// The lanes whose next operation was requested by the node daemon, ordered by due time and
+    /// arrival. Repeated runs are indexed in `repeats`.
     asked: BTreeSet<(Monotonic, u64, ResourceId)>,
     repeats: BTreeSet<(Monotonic, u64, ResourceId)>,
     traits: BTreeMap<AgentSpec, Arc<AgentTraits>>,
@@ -91,7 +96,7 @@ pub struct Executor {
 }
 
 impl Executor {
-    /// Returns an executor that knows nothing and has no node daemon.
+    /// Creates an executor with no resources and no connected node daemon.
     pub fn new(settings: Settings) -> Self {
         let next_call = settings.next_call.max(1);
         let capacity = Capacity::new(settings.cores, settings.processes_max);
@@ -131,7 +136,8 @@ impl Executor {
                 self.command(now, command, out);
                 let highest = self.gate.highest();
                 if (highest.generation, highest.term) != (before.generation, before.term) {
-                    // the new DC must not get a response before the old one is locked out for good
+                    // Store the authority first, so that the old DC is locked out before the new DC
+                    // gets a response.
                     out.insert(position, Effect::StoreAuthority(highest));
                 }
             }
@@ -159,7 +165,7 @@ impl Executor {
         self.answer_when_empty(out);
     }
 
-    /// Returns when the executor wants to hear [`Event::Tick`] at the latest.
+    /// Returns the deadline for the next [`Event::Tick`].
     pub fn next_wake(&self) -> Option<Monotonic> {
         let asked = self.asked.first().filter(|_| self.may_ask());
         let repeats = self.repeats.first().filter(|_| self.may_repeat());
@@ -181,7 +187,7 @@ impl Executor {
         self.gate.highest()
     }
 
-    /// Returns how many processes run.
+    /// Returns the number of running processes.
     pub fn processes(&self) -> usize {
         self.running.len()
     }
@@ -259,7 +265,8 @@ impl Executor {
         out.push(Effect::Report(ExecutorReport::Refused { authority, highest, transition_key }));
     }
 
-    /// Everything a new DC must know: results, then what is in flight as pending.
+    /// Builds the history report for a new DC. Unfinished operations follow each resource's
+    /// results, marked as pending.
     fn read_out(&self, authority: Authority) -> ExecutorReport {
         let mut records = Vec::new();
         for lane in self.lanes.values() {
@@ -284,7 +291,8 @@ impl Executor {
         ExecutorReport::History { authority, boot, executor, records }
     }
 
-    /// A repetition in flight is no news while the last result stands.
+    /// Returns `true` if a running job should be reported as pending. A repeated run is not
+    /// reported if it has an earlier result.
     fn is_news(&self, lane: &Lane, job: &Job, repeat: bool) -> bool {
         let operation = &job.operation;
         !repeat || lane.history.recurring(&operation.name()).is_none()
@@ -404,8 +412,10 @@ impl Executor {
         }
     }
 
-    /// Queues what runs once. What changes a resource's state first ends its recurring
-    /// operations: they would look at the old state, and hold up the change.
+    /// Queues a one-time operation.
+    ///
+    /// If the operation changes the resource's state, its recurring operations are cancelled first.
+    /// They would check for the old state and delay the change.
     fn enqueue(&mut self, now: Now, job: Job, out: &mut Vec<Effect>) {
         let operation = Arc::clone(&job.operation);
         let lane = self.lanes.entry(operation.resource.clone()).or_default();
@@ -449,7 +459,8 @@ impl Executor {
         }
     }
 
-    /// Kills a run of a recurring operation; anything else in flight is left to finish.
+    /// Kills the execution if it belongs to a recurring operation. Returns `true` if this call
+    /// killed it.
     fn end_if_recurring(
         &mut self,
         now: Now,
@@ -562,8 +573,8 @@ impl Executor {
         let text = format!("took up {} (call {call_id}) of a former life", job.operation.key());
         let resource = Some(job.operation.resource.clone());
         out.push(Effect::Log { level: Level::Info, resource, text });
-        // it may have ended well long ago: what became of it is heard before its time is up; while
-        // the executor was away its runner kept the deadline
+        // The operation may have succeeded long ago, so allow time to read its result before timing
+        // out. Its runner process enforced the deadline while the executor was down.
         let left = timeout_ms.saturating_sub(ran_ms).max(TAKING_UP_MS);
         let token = self.run(job, false, began, now.wall, now.at + left);
         if let Some(running) = self.running.get_mut(&token) {
@@ -572,7 +583,7 @@ impl Executor {
         out.push(Effect::Watch { token, call_id });
     }
 
-    /// Gives a job a token and its lane's turn.
+    /// Marks a job as running in its lane and returns a new token for it.
     fn run(
         &mut self,
         job: Job,
@@ -603,7 +614,7 @@ impl Executor {
         self.repeats_running < self.capacity.most()
     }
 
-    /// Starts what is due, as far as processes are free.
+    /// Starts due operations, up to the concurrency limits.
     fn dispatch(&mut self, now: Now, out: &mut Vec<Effect>) {
         loop {
             let due = |(at, _, _): &&(Monotonic, u64, ResourceId)| *at <= now.at;
@@ -614,7 +625,7 @@ impl Executor {
             let Some(lane) = self.lanes.get_mut(&resource) else { return };
             let repeat = lane.indexed.is_some_and(|wish| wish.repeat);
             let Some(turn) = lane.take_turn() else {
-                // nothing of this resource waits any more; the others must not wait for it
+                // The index entry is stale. Refresh it so that it does not block other resources.
                 self.reindex(&resource);
                 continue;
             };
@@ -631,7 +642,7 @@ impl Executor {
         }
     }
 
-    /// Brings the index up to date with one lane, and drops a lane of which nothing is left.
+    /// Updates a lane's entry in the scheduling index, and drops the lane if it is empty.
     fn reindex(&mut self, resource: &ResourceId) {
         let Some(lane) = self.lanes.get_mut(resource) else { return };
         let wish = lane.wish();
@@ -652,17 +663,18 @@ impl Executor {
     }
 }
 
-/// What becomes of a request.
+/// The result of checking whether a request duplicates an earlier one.
 enum Adoption {
-    /// It must be run.
+    /// The request is new and must be run.
     New,
-    /// It runs or waits already.
+    /// The same operation is already running or queued.
     InFlight,
-    /// It has a result.
+    /// The same operation has already completed with this result.
     Done(Box<OpRecord>),
 }
 
-/// Stands for a recurring operation nobody knows: its cancellation is answered all the same.
+/// Returns a placeholder job, so that cancelling an unknown recurring operation still gets a
+/// response.
 fn unknown_job(now: Now, resource: &ResourceId, name: OperationName) -> Job {
     let operation = Arc::new(Operation {
         resource: resource.clone(),

@@ -1,11 +1,15 @@
-//! Results on their way to the node daemon: numbered, told again until acknowledged.
+//! Numbers the results sent to the node daemon and keeps them for resending until they are
+//! acknowledged.
 
 use std::collections::VecDeque;
 
 use model::{ExecutorReport, OpRecord};
 
-/// A node daemon that is away for long must not cost all memory: each result takes about 1 KB, so
-/// this is some 16 MB. What falls out is still in the history that the next join reads.
+/// The maximum number of unacknowledged results, which bounds memory use while the node daemon is
+/// disconnected.
+///
+/// A result takes about 1 KB, so the limit is about 16 MB. Dropped results remain in the history
+/// that the next join reads.
 const UNACKNOWLEDGED_MAX: usize = 16_384;
 
 /// Results that no node daemon has acknowledged, oldest first.
@@ -16,8 +20,8 @@ pub(crate) struct Outbox {
 }
 
 impl Outbox {
-    /// Numbers a result and keeps it. Returns the report, and the result that had to be dropped
-    /// for it if nobody has acknowledged any for very long.
+    /// Numbers and stores a result. Returns the report to send and, if the outbox was full, the
+    /// oldest result, which was dropped.
     pub(crate) fn add(&mut self, record: OpRecord) -> (ExecutorReport, Option<OpRecord>) {
         self.last_report += 1;
         let report = self.last_report;
@@ -30,7 +34,7 @@ impl Outbox {
         (ExecutorReport::Result { report, record }, dropped)
     }
 
-    /// Returns all that is unacknowledged, in order, for a node daemon that has just come.
+    /// Returns all unacknowledged reports in order, for resending to a newly connected node daemon.
     pub(crate) fn retell(&self) -> impl Iterator<Item = ExecutorReport> + '_ {
         self.waiting.iter().map(|(report, record)| ExecutorReport::Result {
             report: *report,
@@ -38,7 +42,7 @@ impl Outbox {
         })
     }
 
-    /// Drops what is recorded elsewhere now; returns the call ids of those results.
+    /// Removes the reports numbered up to and including `through`, and returns their call IDs.
     pub(crate) fn acknowledge(&mut self, through: u64) -> Vec<i64> {
         let mut calls = Vec::new();
         while self.waiting.front().is_some_and(|(report, _)| *report <= through) {

@@ -1,18 +1,19 @@
-//! When recurring operations ran and will run, and how long they take.
+//! Timing statistics for recurring operations.
 
 use model::{OperationName, ResourceId, WallTime};
 
-/// How the runs of a recurring operation went.
+/// The timing statistics of one recurring operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Pace {
     last: Option<WallTime>,
-    /// Eight times the usual duration: short ones would get lost in whole milliseconds.
+    /// The moving average of the duration, multiplied by eight so that short durations are not lost
+    /// to rounding.
     usual_eightfold_ms: u64,
     longest_ms: u64,
 }
 
 impl Pace {
-    /// Notes a run that has ended. Of the usual duration each run decides an eighth.
+    /// Records a completed run, which gets a weight of 1/8 in the moving average.
     pub(crate) fn note(&mut self, ended: WallTime, took_ms: u64) {
         self.usual_eightfold_ms = match self.last {
             None => took_ms.saturating_mul(8),
@@ -25,38 +26,36 @@ impl Pace {
         self.longest_ms = self.longest_ms.max(took_ms);
     }
 
-    /// Returns when the last run ended.
+    /// Returns the time at which the last run ended.
     pub(super) fn last(&self) -> Option<WallTime> {
         self.last
     }
 
-    /// Returns what a run usually takes.
+    /// Returns the moving average of the run duration.
     pub(super) fn usual_ms(&self) -> u64 {
         (self.usual_eightfold_ms + 4) / 8
     }
 
-    /// Returns what the longest run took.
+    /// Returns the duration of the longest run.
     pub(super) fn longest_ms(&self) -> u64 {
         self.longest_ms
     }
 }
 
-/// A recurring operation of a resource, as it goes.
+/// The schedule and timing statistics of a resource's recurring operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Repetition {
-    /// The resource.
     pub resource: ResourceId,
-    /// The operation.
     pub operation: OperationName,
-    /// What a run may take.
+    /// The timeout of one run.
     pub timeout_ms: u64,
-    /// When the last run ended; none before the first has.
+    /// The end time of the last run, or `None` if no run has completed.
     pub last: Option<WallTime>,
-    /// When the next one begins; none while one is under way.
+    /// The start time of the next run, or `None` while a run is in progress.
     pub next: Option<WallTime>,
-    /// What a run usually takes.
+    /// The moving average of the run duration.
     pub usual_ms: u64,
-    /// What the longest run took.
+    /// The duration of the longest run.
     pub longest_ms: u64,
 }
 

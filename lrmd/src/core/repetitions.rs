@@ -1,11 +1,12 @@
-//! What is known of the recurring operations of a resource.
+//! Lists the recurring operations of a resource with their timing statistics.
 
 use model::{Monotonic, WallTime};
 
 use super::{Executor, Repetition};
 
 impl Executor {
-    /// Returns the recurring operations of a resource, of all its instances here where it has some.
+    /// Returns the recurring operations of a resource. For a clone, includes all instances on this
+    /// node.
     pub fn repetitions(&self, now: Monotonic, wall: WallTime, resource: &str) -> Vec<Repetition> {
         let base = |id: &str| id.split(':').next().unwrap_or_default().to_owned();
         let wanted = base(resource);

@@ -1,4 +1,4 @@
-//! What becomes of an operation when its process ends, or does not end in time.
+//! Handles operations that complete or time out.
 
 use std::sync::Arc;
 
@@ -6,8 +6,10 @@ use model::{ExecStatus, OcfCode, OpRecord, Operation, WallTime};
 
 use super::{Effect, Ending, Executor, Level, Now, Outcome, Running, Token};
 
-/// Milliseconds that a process may outlive its deadline. Its keeper sends TERM, then KILL after
-/// 2 s; what is left after 10 s sits in the kernel and no signal reaches it.
+/// The time to wait for a process to exit after its deadline, in milliseconds.
+///
+/// The process gets SIGTERM, then SIGKILL after 2 s. A process that is still alive after 10 s is
+/// stuck in the kernel, where signals have no effect.
 pub(super) const STUCK_MS: u64 = 10_000;
 
 impl Executor {
@@ -43,7 +45,8 @@ impl Executor {
         self.reindex(&resource);
     }
 
-    /// Enters a result and tells it where it is news.
+    /// Records a result and reports it to the node daemon, unless it only repeats a recurring
+    /// operation's previous result.
     fn finish(&mut self, now: Now, running: Running, outcome: Outcome, out: &mut Vec<Effect>) {
         let queue_time_ms = running.started.since(running.job.queued_at);
         let mut record = self.record(&running.job, outcome, running.started_wall, queue_time_ms);
@@ -83,7 +86,7 @@ impl Executor {
         }
     }
 
-    /// Ends what is late, and gives up on what does not die.
+    /// Kills operations that have timed out, and abandons those whose process does not exit.
     pub(super) fn expire(&mut self, now: Now, out: &mut Vec<Effect>) {
         let mut stuck = Vec::new();
         for (token, running) in &mut self.running {
@@ -114,11 +117,12 @@ impl Executor {
     }
 }
 
-/// Returns since when a recurring operation has had its present result.
+/// Returns the time at which a recurring operation's result last changed.
 ///
-/// All runs have one call id, so the scheduler orders their results by this time, in whole seconds. A new result is
-/// therefore at least a second later than the former one, also when it follows at once or the clock was set back.
-/// Otherwise a failure would count as older than the last success, and the resource would not be recovered.
+/// All runs share one call ID, so the scheduler orders their results by this time, in whole
+/// seconds. A changed result is therefore dated at least one second after the previous one, even if
+/// the clock was set back. Otherwise a failure could sort before the last success, and the resource
+/// would not be recovered.
 fn changed_at(former: &OpRecord, new: &OpRecord) -> WallTime {
     if (former.status, former.rc) == (new.status, new.rc) {
         former.last_rc_change
@@ -129,9 +133,11 @@ fn changed_at(former: &OpRecord, new: &OpRecord) -> WallTime {
     }
 }
 
-/// Milliseconds until a recurring operation runs again. The first pause is shortened by up to
-/// half, by the resource's name, so that what was started together is not monitored together;
-/// an operation with a start delay was given its place by the administrator.
+/// Returns the delay before the next run of a recurring operation, in milliseconds.
+///
+/// The first delay is shortened by up to half, based on a hash of the resource name, to spread out
+/// the monitors of resources that started together. An operation with a configured start delay
+/// always gets the full interval.
 pub(super) fn pause_ms(operation: &Operation, runs: u64) -> u64 {
     let interval_ms = operation.interval_ms;
     if runs > 1 || operation.start_delay_ms > 0 {
@@ -144,7 +150,7 @@ pub(super) fn pause_ms(operation: &Operation, runs: u64) -> u64 {
     (interval_ms - (interval_ms / 2).saturating_mul(spread % 1000) / 1000).max(1)
 }
 
-/// The result of an execution that was killed at its deadline.
+/// Returns the result of an execution that was killed at its deadline.
 pub fn timed_out(timeout_ms: u64, exec_time_ms: u64) -> Outcome {
     let allowed = model::Interval(timeout_ms);
     Outcome {

@@ -1,4 +1,4 @@
-//! The executor's behaviour, one sentence a test.
+//! Unit tests for the executor's state machine.
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "tests pick the effects they are about")]
 
@@ -15,7 +15,7 @@ mod random;
 struct World {
     executor: Executor,
     at: u64,
-    /// What the wall clock showed at the beginning.
+    /// The wall-clock time at the start of the test.
     wall: WallTime,
     sequence: u64,
     out: Vec<Effect>,
@@ -91,7 +91,7 @@ impl World {
         self.event(Event::Tick);
     }
 
-    /// Takes the effects of one kind, dropping all others.
+    /// Drains the effects and returns those that `pick` selects.
     fn take<T>(&mut self, pick: impl FnMut(Effect) -> Option<T>) -> Vec<T> {
         std::mem::take(&mut self.out).into_iter().filter_map(pick).collect()
     }
@@ -128,7 +128,7 @@ impl World {
         histories.remove(0).into_iter().map(|r| (r.key(), r.status, r.rc)).collect()
     }
 
-    /// Runs an operation that ends at once.
+    /// Runs an operation and completes it immediately with return code `rc`.
     fn done(&mut self, operation: Operation, rc: i32) {
         self.out.clear();
         self.execute(operation);
@@ -531,7 +531,7 @@ fn a_demotion_and_a_stop_use_the_parameters_of_the_start() {
             [Some(BTreeMap::from([("state".to_owned(), "/run/a".to_owned())]))],
             "also for a later life"
         );
-        // a deleted resource has no parameters any more, a changed one has others
+        // A deleted resource has no parameters, and a modified resource has different ones.
         for instead in [None, Some("/run/elsewhere")] {
             let mut down = op("a", action, 0, &format!("5:1:0:{instead:?}"));
             down.parameters.clear();
@@ -636,7 +636,7 @@ fn executor_whose_log_is_void_stop_everything_before_they_answer_the_winner() {
     world.done(start("web"), 0);
     world.results();
     world.command(ExecutorCommand::GiveWay { keeps_authority: false, only: None });
-    // the winner's term is a lower one
+    // The winning partition has a lower term.
     let authority = Authority { generation: Generation(1), term: Term(0), sequence: 0 };
     world.command(ExecutorCommand::Join { authority });
     let answered = |world: &World| {
@@ -646,7 +646,7 @@ fn executor_whose_log_is_void_stop_everything_before_they_answer_the_winner() {
             .any(|effect| matches!(effect, Effect::Report(ExecutorReport::History { .. })))
     };
     assert!(!answered(&world));
-    // told again, since the link broke: nothing is begun twice, and the question is asked anew
+    // After a reconnect, both commands are resent. No stop may start twice.
     world.event(Event::Disconnected);
     world.event(Event::Connected);
     world.command(ExecutorCommand::GiveWay { keeps_authority: false, only: None });
@@ -659,7 +659,7 @@ fn executor_whose_log_is_void_stop_everything_before_they_answer_the_winner() {
     assert_eq!(second, "address_stop_0");
     world.exit(token, 0);
     assert!(answered(&world));
-    // from now on they are the winner's
+    // From now on, the winning partition controls the resources.
     world.command(ExecutorCommand::Quorate { quorate: true });
     let operation = op("address", "start", 0, "99:1:0:y");
     world.command(ExecutorCommand::Execute { authority, operation });
@@ -735,7 +735,7 @@ fn a_queue_that_grows_without_end_is_cut_off_with_an_answer() {
 
 #[test]
 fn digests_are_pacemakers() {
-    // From Pacemaker's published examples: no parameters at all, and one.
+    // The expected digests come from Pacemaker's published examples.
     let none = op("a", "start", 0, "");
     let empty = Operation { parameters: BTreeMap::new(), ..none.clone() };
     assert_eq!(digests::digests(&empty, None).all, "f2317cad3d54cec5d7d7aa7d0bf35cf8");

@@ -1,12 +1,14 @@
-//! Operations that are not wanted any more before they have begun.
+//! Cancels one-time operations that have not started yet.
 
 use model::{OperationName, ResourceId};
 
 use super::{Effect, Executor, Now, unknown_job};
 
 impl Executor {
-    /// Takes an operation that runs once out of the queue. One that has begun, or has ended, has a
-    /// result of its own, which is all there is to tell.
+    /// Removes a one-time operation from the queue and reports it as cancelled.
+    ///
+    /// Does nothing if the operation has already started or finished, because its own result is
+    /// reported.
     pub(super) fn withdraw(
         &mut self,
         now: Now,

@@ -1,6 +1,7 @@
-//! What the executor does on its own when no node daemon comes back: stop what it runs, in the reverse
-//! order of its start, where the policy says so (fencing is off). The same when the node daemon says
-//! that its log is void, since another one has started these resources elsewhere.
+//! Stops resources without commands from a DC, in reverse start order.
+//!
+//! This happens in two cases. Either fencing is disabled and the node daemon stays disconnected for
+//! too long, or the node daemon reports that another partition has started the same resources.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,27 +11,30 @@ use model::{AgentAction, Authority, Monotonic, Operation, ResourceId};
 use super::lane::{Activity, Job};
 use super::{Effect, Executor, Level, Now};
 
-/// Milliseconds a stop may take that nobody configured; Pacemaker's default action timeout.
+/// The minimum timeout of a stop that the executor initiates, in milliseconds. This is Pacemaker's
+/// default action timeout.
 const STOP_TIMEOUT_MS: u64 = 20_000;
 
-/// Expected return code 0, and a plan that never was.
+/// A placeholder transition key with an expected return code of 0.
 const TRANSITION_KEY: &str = "0:0:0:00000000-0000-0000-0000-000000000000";
 
-/// Whether a node daemon is there, since when not, and what is to be stopped for that.
+/// The state for stopping resources without commands from a DC.
 #[derive(Clone, Debug, Default)]
 pub(super) struct WithoutDaemon {
     policy_ms: Option<u64>,
-    /// Since when no node daemon is there; `None` while one is, and before the first.
+    /// The time at which the node daemon disconnected. `None` while one is connected, and before
+    /// the first connects.
     lost_at: Option<Monotonic>,
-    /// Set once stopping has begun.
+    /// The resources left to stop, or `None` if stopping has not begun.
     stopping: Option<VecDeque<(ResourceId, Stage)>>,
-    /// It has begun since the log is void, and nobody has joined this executor since.
+    /// `true` if resources are being stopped in favor of another partition, and no DC has joined
+    /// since.
     gives_way: bool,
-    /// A join that is answered when all has stopped.
+    /// The authority of a join whose response is deferred until the resources have stopped.
     waiting: Option<Authority>,
 }
 
-/// How far the stop of one resource has come.
+/// The progress of stopping one resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     Untouched,
@@ -44,16 +48,16 @@ impl WithoutDaemon {
         if !self.gives_way {
             self.stopping = None;
         }
-        // who asked is gone, and whoever is there asks anew
+        // The deferred join came from the previous connection. The new node daemon sends its own.
         self.waiting = None;
     }
 
-    /// Tells whether what runs is being stopped because the log is void.
+    /// Returns `true` if resources are being stopped in favor of another partition.
     pub(super) fn gives_way(&self) -> bool {
         self.gives_way
     }
 
-    /// Notes a join to be answered when all has stopped.
+    /// Defers the response to a join until the resources have stopped.
     pub(super) fn answer_later(&mut self, authority: Authority) {
         self.waiting = self.waiting.max(Some(authority));
     }
@@ -66,7 +70,8 @@ impl WithoutDaemon {
         self.policy_ms = stop_without_daemon_ms;
     }
 
-    /// Tells when stopping begins, while it has not.
+    /// Returns the time at which stopping must begin, or `None` if it has begun or is not
+    /// scheduled.
     pub(super) fn due(&self) -> Option<Monotonic> {
         if self.stopping.is_some() {
             return None;
@@ -76,9 +81,9 @@ impl WithoutDaemon {
 }
 
 impl Executor {
-    /// Stops everything, or `only` some resources, because another part of the cluster runs them.
+    /// Stops all resources, or those listed in `only`, because another partition runs them.
     pub(super) fn give_way(&mut self, only: Option<&[ResourceId]>, out: &mut Vec<Effect>) {
-        // A second command adds to the stops that are left of the first.
+        // A second command adds to the stops that remain from the first.
         let was_giving_way = std::mem::replace(&mut self.without_daemon.gives_way, true);
         let left = self.without_daemon.stopping.iter().flatten().filter(|_| was_giving_way);
         let left = left.map(|(resource, _)| resource);
@@ -90,7 +95,7 @@ impl Executor {
         self.begin_stopping(why, only.as_deref(), out);
     }
 
-    /// Answers the join that waited for all to stop.
+    /// Responds to the deferred join once the resources have stopped.
     pub(super) fn answer_when_empty(&mut self, out: &mut Vec<Effect>) {
         let stopping = self.without_daemon.stopping.as_ref().is_some_and(|left| !left.is_empty());
         if !self.without_daemon.gives_way || stopping {
@@ -103,7 +108,8 @@ impl Executor {
         }
     }
 
-    /// Begins to stop everything when its time has come, and goes on with it one by one.
+    /// Begins stopping all resources if the node daemon has been gone for too long, and advances
+    /// the stops one resource at a time.
     pub(super) fn stop_without_daemon(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.without_daemon.due().is_some_and(|due| due <= now.at) {
             let policy_ms = self.without_daemon.policy_ms.unwrap_or_default();
@@ -140,14 +146,15 @@ impl Executor {
         let mut active: Vec<(u64, ResourceId)> = Vec::new();
         let all: Vec<ResourceId> = self.lanes.keys().cloned().collect();
         for (resource, lane) in &mut self.lanes {
-            // What has not begun will not begin: nobody is there to say that it still may.
+            // Drop queued operations other than stop and demote, because no DC can confirm that
+            // they are still allowed.
             lane.queue.retain(|job| {
                 matches!(job.operation.action, AgentAction::Stop | AgentAction::Demote)
             });
             let runs = lane.active.is_some() || !lane.queue.is_empty();
             let is_meant = only.is_none_or(|only| only.contains(resource));
             if is_meant && (lane.activity != Activity::Inactive || runs) {
-                // a resource whose start is under way is the youngest
+                // A resource that is still starting counts as the most recently started.
                 let order =
                     if lane.activity == Activity::Inactive { u64::MAX } else { lane.activated };
                 active.push((order, resource.clone()));
@@ -155,7 +162,7 @@ impl Executor {
         }
         active.sort_by(|a, b| b.cmp(a));
         let names: Vec<ResourceId> = active.into_iter().map(|(_, resource)| resource).collect();
-        // also those of which nothing is left: they would stand first in line for ever
+        // Reindex emptied lanes too, or their stale entries would block the index forever.
         for resource in &all {
             self.reindex(resource);
         }

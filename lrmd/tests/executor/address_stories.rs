@@ -1,4 +1,5 @@
-//! Tests of our IPaddr2 and of the quick monitor when links fail and other interfaces have the same address.
+//! Tests of the built-in IPaddr2 agent and the quick monitor with failed links and with duplicate
+//! addresses on other interfaces.
 
 use std::process::Command;
 
@@ -16,7 +17,8 @@ pub(crate) fn all() -> Vec<Story> {
     ]
 }
 
-/// Returns an executor inside a private network. Outside, it runs the test there and returns `None`.
+/// Returns an executor if called inside a private network namespace. Otherwise, reruns the test in
+/// one and returns `None`.
 fn node_in_own_network(test: &str) -> Option<Node> {
     in_own_network(test);
     std::env::var_os("SYSTOLE_INSIDE").map(|_| Node::new())
@@ -26,7 +28,8 @@ fn ip(arguments: &str) {
     assert!(Command::new("ip").args(arguments.split(' ')).status().unwrap().success());
 }
 
-/// Runs one action. `recurring` stands for the first run of a recurring monitor, which the quick monitor may answer.
+/// Runs one action. The pseudo-action `recurring` is the first run of a recurring monitor, which
+/// the quick monitor may handle.
 fn run(daemon: &mut Daemon, action: &str, parameters: &[(&str, &str)]) -> OpRecord {
     let resource = format!("vip{}", daemon.authority().sequence);
     let name = if action == "recurring" { "monitor" } else { action };
@@ -56,7 +59,7 @@ fn an_address_fails_on_a_link_without_carrier_unless_that_is_accepted() {
             assert_eq!(run(daemon, action, &unchecked).rc, 0, "{action} {address}");
         }
     }
-    // an interface that is down has no routes, and keeps its IPv4 addresses
+    // An interface that is down loses its routes but keeps its IPv4 addresses.
     ip("link set lan0 down");
     assert_eq!(run(daemon, "stop", &checked).rc, 0);
     assert!(!addresses().contains("10.9.9.100"));
@@ -98,7 +101,7 @@ fn a_stop_puts_back_on_the_loopback_only_what_the_start_took() {
     assert_eq!(["start", "stop"].map(&mut labels_after), ["lan0:web", "lo:0"]);
     ip("address del 10.9.9.100/32 dev lo");
     assert_eq!(["start", "stop"].map(&mut labels_after), ["lan0:web", ""]);
-    // as an earlier version starts it: without a record
+    // Add the address without a state record, as older versions do.
     ip("address add 10.9.9.100/24 dev lan0");
     assert_eq!(["stop", "stop"].map(&mut labels_after), ["lo", "lo"]);
 }

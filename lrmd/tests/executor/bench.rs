@@ -1,4 +1,4 @@
-//! What the stories stand on: an executor in a directory of its own, and a node daemon that talks to it.
+//! Test fixtures: an executor in a temporary directory and a fake node daemon that connects to it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ffi::OsString;
@@ -16,7 +16,7 @@ use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
 use wire::hands::hands_client::HandsClient;
 
-/// Nothing here takes longer on a machine that is not on its knees.
+/// The timeout for all waits, long enough for a heavily loaded machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Runs the executor with the directories of a test: `lrmd RUN OCF_ROOT INIT_D`.
@@ -40,7 +40,7 @@ pub(crate) fn lrmd_main(words: &[OsString]) -> ExitCode {
     }
 }
 
-/// A node's executor, in directories of its own.
+/// An executor process with its own temporary directories.
 pub(crate) struct Node {
     directory: tempfile::TempDir,
     ocf_root: PathBuf,
@@ -48,14 +48,14 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// An executor with agents of the test alone.
+    /// Starts an executor with an empty OCF root for the test's own agents.
     pub(crate) fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
         let ocf_root = directory.path().join("ocf");
         Self::start(directory, ocf_root)
     }
 
-    /// An executor with the agents installed on this machine.
+    /// Starts an executor that uses the agents installed on this machine.
     pub(crate) fn with_installed_agents() -> Self {
         Self::start(tempfile::tempdir().unwrap(), "/usr/lib/ocf".into())
     }
@@ -92,7 +92,7 @@ impl Node {
         std::fs::set_permissions(file, PermissionsExt::from_mode(0o755)).unwrap();
     }
 
-    /// Lines the agents wrote to `$DIR/journal`.
+    /// Returns the lines that the agents wrote to `$DIR/journal`.
     pub(crate) fn journal(&self) -> Vec<String> {
         let text = std::fs::read_to_string(self.path("journal")).unwrap_or_default();
         text.lines().map(str::to_owned).collect()
@@ -104,7 +104,7 @@ impl Node {
         self.lrmd.wait().unwrap();
     }
 
-    /// Starts a new executor in the same place.
+    /// Starts a new executor with the same directories.
     pub(crate) fn restart(&mut self) {
         self.lrmd = spawn(self.directory.path(), &self.ocf_root);
     }
@@ -127,7 +127,7 @@ fn spawn(directory: &Path, ocf_root: &Path) -> Child {
         .arg(directory.join("run"))
         .arg(ocf_root)
         .arg(directory.join("init.d"))
-        // where systemd is looked for
+        // The executor looks for systemd below this root.
         .env(model::paths::ROOT_VARIABLE, directory)
         .env_remove("DBUS_SYSTEM_BUS_ADDRESS")
         .stdin(Stdio::null())
@@ -136,8 +136,10 @@ fn spawn(directory: &Path, ocf_root: &Path) -> Child {
         .unwrap()
 }
 
-/// Begins a command whose processes find root's home in `directory`: agents that use `su -` would run the login
-/// profile of whoever tests, and leave its locks behind when they are killed.
+/// Returns a command that runs with root's home directory moved into `directory`.
+///
+/// Otherwise, agents that use `su -` would run the developer's login profile and leave its lock
+/// files behind when killed.
 fn with_a_home_of_its_own(directory: &Path) -> Command {
     if !nix::unistd::geteuid().is_root() {
         return Command::new("env");
@@ -156,7 +158,7 @@ fn with_a_home_of_its_own(directory: &Path) -> Command {
     command
 }
 
-/// A node daemon that does what the test says.
+/// A fake node daemon controlled by the test.
 pub(crate) struct Daemon {
     runtime: tokio::runtime::Runtime,
     commands: mpsc::Sender<ExecutorCommand>,
@@ -167,7 +169,7 @@ pub(crate) struct Daemon {
 
 impl Daemon {
     fn connect(socket: &Path) -> Self {
-        // Goes on by itself while the test looks elsewhere.
+        // A worker thread keeps the connection alive while the test does other work.
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .enable_all()
@@ -183,7 +185,7 @@ impl Daemon {
                 }
             }
         });
-        // Later node daemons of a test come with a later sequence.
+        // Derive the sequence from the clock so that a later daemon has a higher authority.
         let sequence = u64::try_from(
             std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_micros(),
         )
@@ -207,7 +209,7 @@ impl Daemon {
         self.say(ExecutorCommand::Execute { authority, operation });
     }
 
-    /// Takes the first report that fits, keeping the others for later.
+    /// Waits for the first matching report and removes it. Other reports stay queued.
     fn find<T>(&mut self, what: &str, fits: impl Fn(&ExecutorReport) -> Option<T>) -> T {
         let until = tokio::time::Instant::now() + PATIENCE;
         let mut seen = 0;
@@ -238,14 +240,14 @@ impl Daemon {
         })
     }
 
-    /// Runs an operation to its end.
+    /// Runs an operation and waits for its result.
     pub(crate) fn run(&mut self, operation: Operation) -> OpRecord {
         let key = operation.key();
         self.execute(operation);
         self.result(&key)
     }
 
-    /// Returns the history as a new DC would read it, and this executor's id.
+    /// Joins as a new DC would, and returns the executor's ID and operation history.
     pub(crate) fn join(&mut self) -> (model::ExecutorId, Vec<OpRecord>) {
         let authority = self.authority();
         self.say(ExecutorCommand::Join { authority });
@@ -255,7 +257,7 @@ impl Daemon {
         })
     }
 
-    /// Does nothing at all for a while, not even answer pings.
+    /// Blocks the daemon's runtime for `time`, so that it does not respond to keepalive pings.
     pub(crate) fn hang(&mut self, time: Duration) {
         self.runtime.spawn(async move {
             let until = Instant::now() + time;
@@ -265,7 +267,7 @@ impl Daemon {
         });
     }
 
-    /// Waits until the executor ends the link.
+    /// Waits for the executor to close the connection. Returns `false` on timeout.
     pub(crate) fn is_cut_off(&mut self) -> bool {
         let reports = &mut self.reports;
         self.runtime.block_on(async {
@@ -278,7 +280,7 @@ impl Daemon {
     }
 }
 
-/// An operation without parameters.
+/// Returns an operation without instance parameters.
 pub(crate) fn op(agent: &str, resource: &str, action: &str) -> Operation {
     let words: Vec<&str> = agent.split(':').collect();
     let (class, provider, kind) = match words.as_slice() {
@@ -300,7 +302,7 @@ pub(crate) fn op(agent: &str, resource: &str, action: &str) -> Operation {
     }
 }
 
-/// The same with parameters.
+/// Adds parameters to an operation.
 pub(crate) fn with(mut operation: Operation, parameters: &[(&str, &str)]) -> Operation {
     let parameters = parameters.iter().map(|(name, value)| ((*name).into(), (*value).into()));
     operation.parameters.extend(parameters);

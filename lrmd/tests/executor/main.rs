@@ -1,7 +1,7 @@
-//! The executor as a process: real sockets, real runners, real agents; as a node daemon sees them.
+//! Integration tests of the executor process with real sockets, runners and agents.
 //!
-//! Needs no privileges but where a test says so. This program is its own `systole`: called with
-//! `lrmd`, `op-runner` or `agent` it is that.
+//! Tests need no privileges unless they declare so. When called with `lrmd`, `op-runner` or
+//! `agent`, this test binary acts as `systole`.
 
 #![allow(
     clippy::unwrap_used,

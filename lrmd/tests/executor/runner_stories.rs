@@ -1,4 +1,4 @@
-//! Stories about runners, which outlive the executor.
+//! Tests of runner processes, which outlive the executor.
 
 use std::process::Command;
 
@@ -37,7 +37,7 @@ fn a_start_in_flight_survives_kill_minus_9_of_the_executor() {
     assert_ne!(executor, before, "the history is gone, and says so");
     let known: Vec<_> = records.iter().map(|r| (r.key(), r.status)).collect();
     assert_eq!(known, [("a_start_0".to_owned(), ExecStatus::Pending)], "but not what is in flight");
-    // A DC that does not know asks again, with the same key: it is adopted.
+    // The DC repeats the request with the same transition key, so the running operation is adopted.
     daemon.execute(start);
     let record = daemon.result("a_start_0");
     assert_eq!((record.rc, record.status), (0, ExecStatus::Done));
@@ -64,13 +64,13 @@ fn a_start_handed_over_but_not_begun_is_run_once() {
     let mut daemon = node.daemon();
     daemon.run(op("ocf:test:Keeper", "a", "start"));
     node.kill();
-    // As if the executor had died between writing the request and starting the runner.
+    // Simulate an executor crash between writing the request and starting the runner.
     for file in ["runner.json", "agent.json", "result.json"] {
         std::fs::remove_file(node.path("run/ops/1").join(file)).unwrap();
     }
     std::fs::remove_file(node.path("journal")).unwrap();
     node.restart();
-    // A runner of the dead executor that was late to begin.
+    // Simulate a runner of the dead executor that starts late.
     let mut late = Command::new(std::env::current_exe().unwrap())
         .arg("op-runner")
         .arg(node.path("run/ops/1"))
@@ -142,11 +142,11 @@ fn a_killed_runner_is_an_error_and_its_agent_dies() {
     wait_for(|| !is_running(agent));
 }
 
-/// Its start goes on until there is a file `go`, if its parameter `waits` is set.
+/// An agent script whose start blocks until the file `go` exists, if the parameter `waits` is set.
 const WAITS: &str = "[ $1 = start ] || exit 3
 while [ -n \"$OCF_RESKEY_waits\" ] && [ ! -e $DIR/go ]; do sleep 0.05; done";
 
-/// Begins a start that waits, and returns the id of the process that forked its runner.
+/// Begins a blocking start and returns the PID of the process that forked its runner.
 fn begin_a_long_start(node: &Node, daemon: &mut Daemon) -> String {
     node.agent("Waits", WAITS);
     let mut start = with(op("ocf:test:Waits", "a", "start"), &[("waits", "1")]);
@@ -161,7 +161,7 @@ fn begin_a_long_start(node: &Node, daemon: &mut Daemon) -> String {
 }
 
 fn a_runner_outlives_the_process_that_forked_it_and_another_forks_the_next() {
-    // killed, or stopped for ever
+    // The forker is either killed or frozen.
     for signal in ["-KILL", "-STOP"] {
         let node = Node::new();
         let mut daemon = node.daemon();
@@ -179,7 +179,7 @@ fn the_process_that_forks_runners_ends_when_none_is_needed_and_comes_back() {
     let node = Node::new();
     let mut daemon = node.daemon();
     let forker = begin_a_long_start(&node, &mut daemon);
-    // nor is anything left of it
+    // The forker must also be reaped, leaving no zombie.
     wait_for(|| !std::path::Path::new("/proc").join(&forker).exists());
     assert_eq!(daemon.run(op("ocf:test:Waits", "b", "start")).rc, 0);
     std::fs::write(node.path("go"), "").unwrap();
@@ -195,17 +195,18 @@ fn an_agent_inherits_no_file_and_no_signal_mask() {
     node.agent("Looks", &format!("[ $1 = start ] || exit 3; {looks}"));
     assert_eq!(node.daemon().run(op("ocf:test:Looks", "a", "start")).rc, 0);
     let read = |name| std::fs::read_to_string(node.path(name)).unwrap();
-    // whoever runs this test may have left files open, which the executor inherits as well
+    // Exclude descriptors that the executor inherits from the parent of this test.
     let inherited = std::fs::read_dir("/proc/self/fd").unwrap();
     let inherited: Vec<_> =
         inherited.filter_map(|file| std::fs::read_link(file.unwrap().path()).ok()).collect();
     let files = read("files");
     let is_new = |file: &&str| !inherited.contains(&(*file).into());
     let new: Vec<&str> = files.lines().filter(is_new).collect();
-    // its outputs, one of which the shell has put aside meanwhile
+    // The two pipes are stdout and stderr. The shell has moved stdout to another descriptor for the
+    // redirection.
     assert_eq!(new.iter().filter(|file| file.starts_with("pipe:")).count(), 2, "{files}");
     assert!(!new.iter().any(|file| file.starts_with("socket:")), "{files}");
-    // of the 31 usual signals; the C library keeps the next two to itself
+    // Check only the 31 standard signals, because the C library reserves the next two.
     let signals = read("signals");
     assert_eq!(signals.lines().count(), 2, "{signals}");
     for line in signals.lines() {

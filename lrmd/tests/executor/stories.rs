@@ -1,4 +1,4 @@
-//! The stories, each a function; see `bench` for what they stand on.
+//! General executor tests. The fixtures are in `fixtures`.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,7 +8,7 @@ use model::{ExecStatus, ExecutorCommand, ExecutorPolicy};
 
 use crate::bench::{Node, op, with};
 
-/// One test.
+/// A test case with its precondition.
 pub(crate) struct Story {
     pub(crate) name: &'static str,
     pub(crate) lacks: fn() -> Option<&'static str>,
@@ -63,7 +63,7 @@ fn resource_agents_as_root() -> Option<&'static str> {
     resource_agents().or_else(root)
 }
 
-/// Keeps a journal of its calls, and a state file.
+/// An agent script that logs its calls to a journal and keeps a state file.
 pub(crate) const KEEPER: &str = r#"
 [ $1 = meta-data ] || echo "$1 $OCF_RESKEY_value" >> $DIR/journal
 case $1 in
@@ -106,7 +106,7 @@ fn a_value_that_is_kept_out_of_the_document_reaches_the_agent() {
         with(op("ocf:test:Keeper", resource, action), &[("value", "lrm://")])
     };
     let mut daemon = node.daemon();
-    // without it nothing is started, and it is said what is missing; what runs has to be stopped all the same
+    // Without the secret, a start fails and names the missing parameter, but a stop still runs.
     let record = daemon.run(with_mark("b", "start"));
     assert_eq!((record.status, record.rc), (ExecStatus::NoSecrets, 1));
     assert!(
@@ -249,10 +249,10 @@ fn our_agents_take_the_parameters_of_the_installed_ones() {
             .env("OCF_ROOT", "/usr/lib/ocf")
             .env("OCF_RESOURCE_INSTANCE", "RESOURCE_ID")
             .output();
-        // ocf:pacemaker comes with another package.
+        // The `ocf:pacemaker` agents come from another package, which may not be installed.
         let Ok(output) = output else { continue };
         let mut theirs = parameters(&String::from_utf8_lossy(&output.stdout));
-        // ours may have what a later version of the package brought
+        // The built-in agent may have extra parameters from a newer version of the package.
         let ours = parameters(agents::metadata(provider, kind).unwrap());
         theirs.retain(|parameter| !ours.contains(parameter));
         assert_eq!(theirs, [], "{kind}");
@@ -271,7 +271,8 @@ fn an_address_in_its_place_is_monitored_without_its_agent() {
     };
     let here = [("ip", "127.0.0.1"), ("nic", "lo")];
     assert_eq!(monitor("a", 60_000, &here), 0);
-    // a probe, an address that is not there, and parameters that want more
+    // The agent must run for a probe, for a missing address, and for parameters that need more
+    // checks.
     assert_eq!(monitor("b", 0, &here), 1);
     assert_eq!(monitor("c", 60_000, &[("ip", "192.0.2.77")]), 2);
     assert_eq!(monitor("d", 60_000, &[here[0], here[1], ("lvs_support", "true")]), 3);
@@ -320,7 +321,8 @@ fn debians_dummy_runs() {
     assert_eq!(daemon.run(dummy("stop")).rc, 0);
 }
 
-/// Runs the rest of a story in a network of its own, with an interface `lan0`.
+/// Reruns a test in a private network namespace that has an interface `lan0`. Does nothing if
+/// already inside.
 pub(crate) fn in_own_network(story: &str) {
     let script = "ip link set lo up && ip link add lan0 type veth peer name lan1 && ip link set lan1 up && \
                   ip link set lan0 up && ip address add 10.9.9.1/24 dev lan0 && \

@@ -1,4 +1,5 @@
-//! A systemd of the test's own: it answers as `org.freedesktop.systemd1(5)` says and runs nothing.
+//! A fake systemd that implements the `org.freedesktop.systemd1(5)` D-Bus interface without running
+//! any process.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io::{BufRead as _, BufReader};
@@ -11,18 +12,18 @@ use zbus::{Connection, OwnedObjectPath, Variant, connection, fdo, interface};
 
 const MANAGER: &str = "/org/freedesktop/systemd1";
 
-/// What becomes of a unit when it is started.
+/// The behavior of a unit when it is started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Start {
-    /// It runs at once.
+    /// The unit becomes active immediately.
     Runs,
-    /// Its job goes on until the test ends it.
+    /// The start job stays pending until the test completes it.
     Lasts,
-    /// It fails.
+    /// The start fails.
     Fails,
-    /// It has done its work and is inactive again.
+    /// The unit finishes its work and becomes inactive again.
     Ends,
-    /// Something that it needs does not start.
+    /// A dependency of the unit fails to start.
     Lacks,
 }
 
@@ -46,7 +47,7 @@ struct World {
 
 type Shared = Arc<Mutex<World>>;
 
-/// systemd on the host whose root is a test's directory.
+/// A fake systemd whose root is a test directory.
 pub(crate) struct Systemd {
     root: PathBuf,
     runtime: tokio::runtime::Runtime,
@@ -55,7 +56,7 @@ pub(crate) struct Systemd {
 }
 
 impl Systemd {
-    /// A systemd on a bus of its own.
+    /// Starts a fake systemd on a private D-Bus bus.
     pub(crate) fn new(root: &Path) -> Self {
         std::fs::create_dir_all(root.join("run/systemd/system")).unwrap();
         std::fs::create_dir_all(root.join("run/dbus")).unwrap();
@@ -70,17 +71,16 @@ impl Systemd {
         systemd
     }
 
-    /// Installs a unit.
     pub(crate) fn unit(&self, name: &str, start: Start) {
         self.install(name, "loaded", start);
     }
 
-    /// Installs a unit that may not be started.
+    /// Installs a masked unit, which cannot be started.
     pub(crate) fn masked_unit(&self, name: &str) {
         self.install(name, "masked", Start::Fails);
     }
 
-    /// Adds the file of a unit, which systemd finds when it next reads its files.
+    /// Adds a unit file that systemd finds on its next reload.
     pub(crate) fn unit_file(&self, name: &str) {
         let unit = Unit { load_state: "loaded", start: Start::Runs, active: "inactive", job: 0 };
         self.world.lock().unwrap().unread.insert(name.to_owned(), unit);
@@ -91,7 +91,7 @@ impl Systemd {
         self.world.lock().unwrap().units.insert(name.to_owned(), unit);
     }
 
-    /// Starts a bus, and takes systemd's name there.
+    /// Starts a D-Bus daemon and registers systemd's name on it.
     pub(crate) fn start_bus(&mut self) {
         let socket = self.root.join("run/dbus/system_bus_socket");
         let address = format!("unix:path={}", socket.display());
@@ -109,7 +109,7 @@ impl Systemd {
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
-        // it prints its address when it listens
+        // The daemon prints its address once it is listening.
         let mut line = String::new();
         BufReader::new(bus.stdout.take().unwrap()).read_line(&mut line).unwrap();
         assert!(line.starts_with("unix:"), "{line}");
@@ -126,7 +126,7 @@ impl Systemd {
         self.world.lock().unwrap().listeners.push(connection);
     }
 
-    /// Ends the bus, as a crash does.
+    /// Kills the D-Bus daemon to simulate a crash.
     pub(crate) fn kill_bus(&mut self) {
         if let Some(mut bus) = self.bus.take() {
             bus.kill().unwrap();
@@ -135,22 +135,22 @@ impl Systemd {
         self.world.lock().unwrap().listeners.clear();
     }
 
-    /// Ends the job of a unit that lasts: it runs.
+    /// Completes a unit's pending start job, making the unit active.
     pub(crate) fn finish(&self, name: &str) {
         self.runtime.block_on(end_job(&self.world, name, "active", "done"));
     }
 
-    /// Has a unit fail by itself.
+    /// Puts a unit into the failed state, as if it had crashed.
     pub(crate) fn crash(&self, name: &str) {
         self.runtime.block_on(end_job(&self.world, name, "failed", "done"));
     }
 
-    /// Returns what was asked for that changes something.
+    /// Returns the state-changing method calls received so far.
     pub(crate) fn calls(&self) -> Vec<String> {
         self.world.lock().unwrap().calls.clone()
     }
 
-    /// Returns what systemd was told of a unit, if anything.
+    /// Returns the contents of the cluster's drop-in file for a unit, if it exists.
     pub(crate) fn drop_in(&self, unit: &str) -> Option<String> {
         let file = format!("run/systemd/system/{unit}.d/50-pacemaker.conf");
         std::fs::read_to_string(self.root.join(file)).ok()
@@ -177,7 +177,7 @@ fn job_path(job: u32) -> OwnedObjectPath {
     OwnedObjectPath::try_from(path).unwrap()
 }
 
-/// Ends what a unit is at, and tells those who listen.
+/// Completes a unit's current job and emits the D-Bus signals.
 async fn end_job(world: &Shared, name: &str, active: &'static str, result: &str) {
     let (job, listeners) = {
         let mut world = world.lock().unwrap();
@@ -190,7 +190,7 @@ async fn end_job(world: &Shared, name: &str, active: &'static str, result: &str)
         let body = ("org.freedesktop.systemd1.Unit", changed, Vec::<String>::new());
         let properties = "org.freedesktop.DBus.Properties";
         let to = None::<&str>;
-        // who has hung up need not know
+        // Ignore errors from closed connections.
         let _heard =
             listener.emit_signal(to, path_of(name), properties, "PropertiesChanged", &body).await;
         let body = (job, job_path(job), name, result);
@@ -204,7 +204,7 @@ struct Manager {
 }
 
 impl Manager {
-    /// Begins a job and, unless it lasts, ends it right after.
+    /// Starts a job. If `end` is `Some`, the job completes immediately afterwards.
     fn begin(&self, call: &str, name: &str, passing: &'static str, end: End) -> OwnedObjectPath {
         let job = {
             let mut world = self.world.lock().unwrap();
@@ -224,7 +224,7 @@ impl Manager {
     }
 }
 
-/// The state in which a job leaves its unit, and its result.
+/// The unit's final state and the job's result, or `None` if the job stays pending.
 type End = Option<(&'static str, &'static str)>;
 
 #[interface(name = "org.freedesktop.systemd1.Manager")]

@@ -1,4 +1,4 @@
-//! Stories about systemd's units as resources.
+//! Tests of systemd units as resources.
 
 use std::path::Path;
 
@@ -26,7 +26,7 @@ fn dbus() -> Option<&'static str> {
     (!there).then_some("package dbus-daemon is not installed")
 }
 
-/// Runs an action that no earlier one is taken for.
+/// Runs an action with a unique transition key, so that it is not treated as a duplicate.
 fn run(daemon: &mut Daemon, agent: &str, action: &str) -> OpRecord {
     let mut operation = op(agent, "a", action);
     operation.transition_key = format!("{}:1:0:again", daemon.authority().sequence % 1_000_000);

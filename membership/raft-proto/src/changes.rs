@@ -1,4 +1,4 @@
-//! What raft asks of a change of its members, and of a snapshot.
+//! Helper methods that the `raft` crate requires on configuration changes and snapshots.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -8,12 +8,12 @@ use crate::eraftpb::{
     Snapshot,
 };
 
-/// Returns the change of one member.
+/// Creates a configuration change for one member.
 pub fn new_conf_change_single(node_id: u64, change_type: ConfChangeType) -> ConfChangeSingle {
     ConfChangeSingle { change_type: change_type.into(), node_id }
 }
 
-/// Returns whether both states name the same members in the same duties, in whatever order.
+/// Returns `true` if both states have the same members in the same roles, in any order.
 #[must_use]
 pub fn conf_state_eq(one: &ConfState, other: &ConfState) -> bool {
     fn members(state: &ConfState) -> [BTreeSet<u64>; 4] {
@@ -23,15 +23,15 @@ pub fn conf_state_eq(one: &ConfState, other: &ConfState) -> bool {
     one.auto_leave == other.auto_leave && members(one) == members(other)
 }
 
-/// A change of the members in either of its two formats.
+/// A raft configuration change in either the V1 or the V2 format.
 pub trait ConfChangeI {
-    /// Returns the change in the newer format.
+    /// Converts the change to the V2 format.
     fn into_v2(self) -> ConfChangeV2;
 
-    /// Returns the change in the newer format, without a copy where it has that already.
+    /// Returns the change in the V2 format, borrowing it if possible.
     fn as_v2(&self) -> Cow<'_, ConfChangeV2>;
 
-    /// Returns the change if it has the older format.
+    /// Returns the change if it is in the V1 format.
     fn as_v1(&self) -> Option<&ConfChange>;
 }
 
@@ -71,7 +71,8 @@ impl ConfChangeI for ConfChangeV2 {
 }
 
 impl ConfChangeV2 {
-    /// Returns whether the change needs a joint configuration, and if so whether raft leaves it by itself.
+    /// Returns `Some(auto_leave)` if the change needs a joint configuration. `auto_leave` is `true`
+    /// if raft leaves that configuration automatically.
     pub fn enter_joint(&self) -> Option<bool> {
         match self.get_transition() {
             ConfChangeTransition::Explicit => Some(false),
@@ -80,7 +81,8 @@ impl ConfChangeV2 {
         }
     }
 
-    /// Returns whether the change ends a joint configuration: it names no member and no transition.
+    /// Returns `true` if the change leaves a joint configuration, which is encoded as an empty
+    /// change.
     pub fn leave_joint(&self) -> bool {
         self.changes.is_empty() && self.get_transition() == ConfChangeTransition::Auto
     }
@@ -101,7 +103,7 @@ where
 }
 
 impl Snapshot {
-    /// Returns whether this is no snapshot at all: a real one has an index.
+    /// Returns `true` if this is a placeholder snapshot with index 0.
     pub fn is_empty(&self) -> bool {
         self.get_metadata().index == 0
     }

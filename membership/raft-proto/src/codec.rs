@@ -1,4 +1,4 @@
-//! Reads and writes the messages through the trait of rust-protobuf, which raft calls; prost does the work.
+//! Implements the rust-protobuf `Message` trait, which the `raft` crate calls, on top of prost.
 
 use std::any::Any;
 use std::sync::OnceLock;
@@ -12,7 +12,7 @@ use protobuf::{
 
 use crate::eraftpb;
 
-/// The value of a message that is absent.
+/// Provides a static default value to return for an absent message field.
 pub(crate) trait DefaultRef: Sized + 'static {
     fn default_ref() -> &'static Self;
 }
@@ -57,7 +57,8 @@ macro_rules! through_prost {
                 prost::Message::merge(self, bytes).map_err(|_| wire_error())
             }
 
-            // prost works on whole buffers; raft never calls these two
+            // prost works only on whole buffers. The `raft` crate never calls these two streaming
+            // methods.
             fn merge_from(&mut self, _: &mut CodedInputStream<'_>) -> ProtobufResult<()> {
                 Err(wire_error())
             }

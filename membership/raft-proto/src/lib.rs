@@ -1,7 +1,7 @@
-//! The messages of the raft library, in place of its crate `raft-proto`.
+//! A replacement for the `raft-proto` crate, which defines the messages of the `raft` library.
 //!
-//! The published crate generates them at build time and needs protoc for it. Here the generated code is
-//! committed, and the few functions that raft calls beside it are written to its documentation.
+//! The published crate needs `protoc` at build time. This crate has the generated code checked in,
+//! and reimplements the few helper functions from their documentation.
 
 mod changes;
 mod codec;
@@ -24,7 +24,7 @@ pub mod eraftpb {
     include!("generated/accessors.rs");
 }
 
-/// What `raft::prelude` exports.
+/// The items that `raft::prelude` re-exports.
 pub mod prelude {
     pub use crate::eraftpb::{
         ConfChange, ConfChangeSingle, ConfChangeTransition, ConfChangeType, ConfChangeV2,

@@ -1,8 +1,9 @@
-//! Which set of nodes to be a view with: the best one in which everybody hears everybody.
+//! Chooses the members of the next membership view: the best set of nodes that are all connected to
+//! each other.
 //!
-//! The order of sets depends on the sets alone and on what their members announce, never on who
-//! asks, so all members of the best set choose it, those of the next best set choose that, and so
-//! on: whatever is cut, all agree in the end.
+//! The ranking of sets depends only on the sets and on their members' heartbeats, not on the node
+//! that computes it. So all members of the best set choose that set, the remaining nodes choose the
+//! next best, and all nodes eventually agree.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,24 +12,23 @@ use model::{BootId, Incarnation, NodeId};
 
 use super::beat::{Proposal, Worth};
 
-/// Steps of the search for one set; 16 nodes need fewer than 400 whatever is cut, so this only
-/// bounds what cannot happen.
+/// A safety limit on the steps of one search. With 16 nodes, any network partition needs fewer than 400.
 const SEARCH_STEPS_MAX: usize = 50_000;
 
-/// What is known about the nodes that may be chosen.
+/// The nodes that may be chosen for a view, and their connectivity.
 #[derive(Debug, Default)]
 pub(super) struct Candidates {
-    /// Votes of each, this node too.
+    /// The votes of each node, including the local node.
     pub(super) votes: BTreeMap<NodeId, u32>,
-    /// Pairs that hear each other, both ways round.
+    /// The pairs of mutually connected nodes, stored in both orders.
     pub(super) pairs: BTreeSet<(NodeId, NodeId)>,
-    /// The view each is in: number and digest.
+    /// The number and digest of each node's current view.
     pub(super) views: BTreeMap<NodeId, (u64, u64)>,
-    /// Those that somebody lost and who have not noticed.
+    /// The nodes that a peer has lost contact with, but that still report the contact as working.
     pub(super) doubted: BTreeSet<NodeId>,
 }
 
-/// A set with what it is worth.
+/// A set of nodes with its score.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Choice {
     pub(super) members: Vec<NodeId>,
@@ -36,13 +36,13 @@ pub(super) struct Choice {
 }
 
 impl Candidates {
-    /// Notes that two nodes hear each other.
+    /// Records that two nodes are mutually connected.
     pub(super) fn connect(&mut self, one: NodeId, two: NodeId) {
         self.pairs.insert((one, two));
         self.pairs.insert((two, one));
     }
 
-    /// Returns the best set with `me` in it and nobody of `without`.
+    /// Returns the best fully connected set that contains `me` and no node from `without`.
     pub(super) fn best(&self, me: NodeId, without: &BTreeSet<NodeId>) -> Choice {
         let open: Vec<NodeId> = self
             .votes
@@ -72,7 +72,8 @@ impl Candidates {
 }
 
 impl Choice {
-    /// Orders sets: more votes, more nodes, more of one view, fewer doubts, lower numbers.
+    /// Compares this set with another. The greater set has, in order of priority: more votes, more
+    /// nodes, more nodes that already share a view, fewer doubted nodes, lower node IDs.
     pub(super) fn compare(&self, worth: &Worth, members: &[NodeId]) -> Ordering {
         self.worth
             .votes
@@ -83,13 +84,13 @@ impl Choice {
             .then_with(|| members.cmp(&self.members))
     }
 
-    /// Tells whether somebody's proposal beats this set.
+    /// Returns `true` if `proposal` ranks higher than this set.
     pub(super) fn is_beaten_by(&self, proposal: &Proposal) -> bool {
         self.compare(&proposal.worth, &proposal.members) == Ordering::Less
     }
 }
 
-/// Bron and Kerbosch's enumeration of the largest fully connected sets, with a pivot.
+/// A Bron-Kerbosch search, with pivoting, for maximal fully connected sets.
 struct Search<'a> {
     candidates: &'a Candidates,
     best: Choice,
@@ -137,8 +138,8 @@ impl Search<'_> {
     }
 }
 
-/// Returns a number for a set of nodes in certain incarnations: equal sets have equal numbers on all
-/// nodes (FNV-1a).
+/// Returns an FNV-1a hash of the members with their boot IDs and incarnations. The hash is the same
+/// on all nodes.
 pub(super) fn digest(members: impl Iterator<Item = (NodeId, BootId, Incarnation)>) -> u64 {
     let mut hash = 0xcbf2_9ce4_8422_2325_u64;
     let mut mix = |bytes: &[u8]| {
@@ -212,7 +213,7 @@ mod tests {
 
     #[test]
     fn the_worst_network_of_sixteen_is_searched_in_few_steps() {
-        // Pairs that do not hear each other: the largest number of largest sets.
+        // Disjoint pairs of disconnected nodes produce a large number of maximal sets.
         let cut: Vec<(u32, u32)> = (0..8).map(|pair| (2 * pair + 1, 2 * pair + 2)).collect();
         assert_eq!(best(&candidates(16, &cut), 16), [1, 3, 5, 7, 9, 11, 13, 16]);
         let threes: Vec<(u32, u32)> = (0..5)

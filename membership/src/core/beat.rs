@@ -1,137 +1,141 @@
-//! The heartbeat: what a node says of itself and of whom it hears, and its form on the wire.
+//! The heartbeat message and its wire format. A heartbeat carries the sender's state and the peers
+//! that it receives from.
 
 use corosync_conf::NODES_MAX;
 use model::{BootId, Incarnation, NodeId, NodeName};
 
-/// Form of the bytes; raised when an older reader could misread them.
+/// The wire format version. Increment it if an older version could misread the new format.
 const FORMAT: u8 = 1;
 
-/// Longest name of a host in bytes, as Linux has it.
+/// The maximum length of a host name on Linux, in bytes.
 const NAME_BYTES_MAX: usize = 64;
 
-/// Largest heartbeat in bytes: it must fit a packet of IPv6's smallest MTU (1,280).
+/// The maximum size of a heartbeat in bytes. A heartbeat must fit IPv6's minimum MTU of 1,280
+/// bytes.
 pub const HEARTBEAT_BYTES_MAX: usize = 1_200;
 
-/// The longest time between two heartbeats in milliseconds. Versions that do not announce their interval
-/// use this one with every token.
+/// The maximum heartbeat interval in milliseconds. Older versions, which do not announce an
+/// interval, always use this value.
 pub const HEARTBEAT_INTERVAL_MS_MAX: u64 = 100;
 
-/// The shortest time between two heartbeats in milliseconds.
+/// The minimum heartbeat interval in milliseconds.
 const HEARTBEAT_INTERVAL_MS_MIN: u64 = 10;
 
-/// Returns the time between two heartbeats in milliseconds: a token holds at least ten of them.
+/// Returns the heartbeat interval in milliseconds: a tenth of the token timeout, clamped to the
+/// allowed range.
 pub fn heartbeat_interval_ms(token_ms: u64) -> u64 {
     (token_ms / 10).clamp(HEARTBEAT_INTERVAL_MS_MIN, HEARTBEAT_INTERVAL_MS_MAX)
 }
 
-/// One heartbeat.
+/// The message that each node periodically sends to its peers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Heartbeat {
     /// The sender.
     pub from: NodeId,
-    /// The boot its executor lives in.
+    /// The boot ID of the sender's host.
     pub boot: BootId,
-    /// The incarnation of its node daemon.
+    /// The incarnation of the sender's node daemon.
     pub incarnation: Incarnation,
-    /// Grows with each heartbeat of this incarnation.
+    /// A counter that increases with each heartbeat of this incarnation.
     pub sequence: u64,
-    /// Silence it must be allowed, in milliseconds.
+    /// The token timeout that receivers must allow the sender, in milliseconds.
     pub token_ms: u32,
-    /// The time between its heartbeats in milliseconds.
+    /// The sender's heartbeat interval in milliseconds.
     pub interval_ms: u64,
-    /// It leaves in order.
+    /// `true` if the sender is leaving the cluster cleanly.
     pub leaving: bool,
-    /// `config_version` of its corosync.conf.
+    /// The `config_version` of the sender's corosync.conf.
     pub conf_version: u64,
-    /// Digest of what nodes must agree on in it.
+    /// A digest of the corosync.conf settings that must match on all nodes.
     pub conf_digest: u64,
-    /// Its own votes.
+    /// The sender's votes.
     pub votes: u32,
-    /// Votes it expects in all.
+    /// The total number of votes that the sender expects in the cluster.
     pub expected_votes: u32,
-    /// Its installed view is quorate.
+    /// `true` if the sender's installed view has quorum.
     pub quorate: bool,
-    /// It need not wait for all.
+    /// `true` if `wait_for_all` no longer blocks quorum on the sender.
     pub wait_for_all_satisfied: bool,
-    /// The last quorate view it was in, and the node whose half of it wins an even split.
+    /// The number of the sender's last quorate view, and the node whose partition wins an even
+    /// split of that view.
     pub tie: Option<(u64, NodeId)>,
-    /// The view it is in, if any.
+    /// The sender's current view, if any.
     pub installed: Option<ViewStamp>,
-    /// The view it wants.
+    /// The view that the sender proposes.
     pub proposal: Proposal,
-    /// Whom it hears.
+    /// The peers whose heartbeats the sender receives.
     pub contacts: Vec<ContactReport>,
-    /// What it calls itself, where corosync.conf gives it no name.
+    /// The sender's own name, if corosync.conf gives it none.
     pub name: Option<NodeName>,
-    /// It goes to a node that the sender's corosync.conf does not list, so that this node learns it.
+    /// `true` if the recipient is not listed in the sender's corosync.conf. The flag informs the
+    /// recipient of this.
     pub to_unlisted: bool,
 }
 
-/// Names a view.
+/// The identity of a membership view.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ViewStamp {
-    /// Its number.
     pub number: u64,
-    /// Digest of its members with their boots and incarnations.
+    /// A digest of the members with their boot IDs and incarnations.
     pub digest: u64,
-    /// Its members.
     pub members: Vec<NodeId>,
 }
 
-/// A view a node wants; it holds as soon as all its members say the same.
+/// A proposed membership view. It is installed once all its members propose the same view.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Proposal {
-    /// The number it would have.
+    /// The number that the view would get.
     pub number: u64,
-    /// Digest of the members with their boots and incarnations.
+    /// A digest of the members with their boot IDs and incarnations.
     pub digest: u64,
-    /// The members in order.
+    /// The members, sorted by node ID.
     pub members: Vec<NodeId>,
-    /// How good the sender thinks it is.
+    /// The score that the sender computed for these members.
     pub worth: Worth,
 }
 
-/// What makes one set better than another, before the members' numbers decide.
+/// The criteria for ranking sets of nodes. Node IDs break ties.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Worth {
-    /// Votes of its members.
+    /// The total votes of the members.
     pub votes: u32,
-    /// Members that are already together in one view.
+    /// The size of the largest subset of members that already share a view.
     pub together: u8,
-    /// Members somebody else stopped hearing and who have not noticed.
+    /// The number of members that a peer has lost contact with, but that still report the contact
+    /// as working.
     pub doubted: u8,
 }
 
-/// One node the sender hears.
+/// The sender's report about one peer whose heartbeats it receives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ContactReport {
-    /// The node.
     pub node: NodeId,
-    /// The incarnation of it that is heard.
+    /// The peer's incarnation.
     pub incarnation: Incarnation,
-    /// What that node must echo to prove that it hears the sender now.
+    /// The value that the peer must echo to prove that it currently receives the sender's
+    /// heartbeats.
     pub challenge: u64,
-    /// The sender's echo of that node's challenge; 0 when it knows none.
+    /// The sender's echo of the peer's challenge, or 0 if none has been received.
     pub echo: u64,
-    /// The sender hears it, knows to be heard by it, and takes it.
+    /// `true` if heartbeats flow in both directions and the sender accepts the peer.
     pub mutual: bool,
-    /// The contact is mutual, but the node's last three heartbeats are missing.
+    /// `true` if the contact is mutual but the peer's last three heartbeats are missing.
     pub overdue: bool,
 }
 
-/// Bytes that are no heartbeat.
+/// An error while decoding a heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// It ends too early.
+    /// The message is truncated.
     #[error("the heartbeat is cut short")]
     Short,
-    /// It names more nodes than there can be.
+    /// A count or number exceeds its limit.
     #[error("the heartbeat names too many nodes")]
     TooMany,
-    /// The sender's name is no text.
+    /// The sender's name is not valid UTF-8.
     #[error("the heartbeat has a name that is no text")]
     NoName,
-    /// It is of another version of Systole.
+    /// The message has an unsupported format version.
     #[error("the heartbeat has form {0}, this version reads form {FORMAT}")]
     Format(u8),
 }
@@ -142,27 +146,29 @@ const WAIT_OVER: u8 = 4;
 const HAS_VIEW: u8 = 8;
 const HAS_TIE: u8 = 16;
 
-/// Flags behind the contacts; without any the byte is left out, as older versions have it.
+/// A bit in the flags byte that follows the contacts. If no bit is set, the byte is omitted, as in
+/// older versions.
 const HAS_NAME: u8 = 1;
 const TO_UNLISTED: u8 = 2;
 const HAS_INTERVAL: u8 = 4;
 
-/// States of a contact. Older versions read every value but 0 as mutual.
+/// The wire value for a mutual contact. Older versions treat every nonzero value as mutual.
 const MUTUAL: u8 = 1;
 const MUTUAL_OVERDUE: u8 = 3;
 
 impl Heartbeat {
-    /// Returns what `node` under `incarnation` would find about itself.
+    /// Returns the sender's report about the given incarnation of `node`, if any.
     pub fn report_on(&self, node: NodeId, incarnation: Incarnation) -> Option<&ContactReport> {
         self.contacts.iter().find(|c| c.node == node && c.incarnation == incarnation)
     }
 
-    /// Tells whether the sender says that it and `node` hear each other.
+    /// Returns `true` if the sender reports mutual contact with `node`.
     pub fn is_mutual_with(&self, node: NodeId) -> bool {
         self.contacts.iter().any(|contact| contact.node == node && contact.mutual)
     }
 
-    /// Returns `true` if the sender and `node` hear each other, and the heartbeats of `node` arrive on time.
+    /// Returns `true` if the sender reports mutual contact with `node`, and the heartbeats of
+    /// `node` are not overdue.
     pub fn hears_on_time(&self, node: NodeId) -> bool {
         self.contacts.iter().any(|c| c.node == node && c.mutual && !c.overdue)
     }
@@ -237,7 +243,7 @@ impl Heartbeat {
         }
     }
 
-    /// Reads a heartbeat; bytes behind it are left to later versions.
+    /// Decodes a heartbeat. Trailing bytes are ignored so that later versions can add fields.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut from = Reader(bytes);
         let format = from.byte()?;
@@ -279,7 +285,7 @@ impl Heartbeat {
                 },
             },
             contacts: {
-                // A node may be named twice: its old incarnation and its new one.
+                // A node may be listed twice, with its old and its new incarnation.
                 let count = from.count(2 * NODES_MAX)?;
                 let mut contacts = Vec::with_capacity(count);
                 for _ in 0..count {

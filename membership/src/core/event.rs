@@ -1,4 +1,4 @@
-//! What the group is told and what it answers.
+//! The input events, output effects and configuration of the membership state machine.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,56 +10,56 @@ use super::beat::Heartbeat;
 use super::quorum::VoteRules;
 use corosync_conf::{Conf, Transport};
 
-/// Who this node is in this incarnation.
+/// The identity of the local node in this incarnation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// Its number.
     pub node: NodeId,
-    /// The boot its executor lives in.
+    /// The ID of the host's current boot.
     pub boot: BootId,
-    /// The incarnation of its node daemon.
+    /// The incarnation of the node daemon.
     pub incarnation: Incarnation,
-    /// A random number, unknown outside: from it come the challenges.
+    /// A secret random seed for generating challenges.
     pub seed: u64,
-    /// The highest view number this node remembers from earlier incarnations; 0 if none.
+    /// The highest view number stored by earlier incarnations, or 0 if there is none.
     pub last_view: u64,
 }
 
-/// What the group needs of corosync.conf.
+/// The corosync.conf settings that membership uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupConf {
-    /// `cluster_name`.
     pub cluster_name: String,
-    /// `transport`, for the tools.
+    /// The `transport` setting, used only for display by the tools.
     pub transport: Transport,
-    /// All nodes, this one too.
+    /// All configured nodes, including the local node.
     pub nodes: BTreeMap<NodeId, NodeConf>,
-    /// How votes count.
+    /// The quorum rules.
     pub rules: VoteRules,
-    /// Silence of a peer that makes it lost, in milliseconds.
+    /// The token timeout in milliseconds. A peer that is silent for this long is lost.
     pub token_ms: u64,
-    /// `config_version`.
+    /// The `config_version` of the file.
     pub version: u64,
-    /// Differs when what nodes must agree on differs.
+    /// A digest of the settings that must match on all nodes.
     pub digest: u64,
 }
 
 /// One node of the nodelist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeConf {
-    /// Its name: the file's, else what the node calls itself, else its address while unknown.
+    /// The name from corosync.conf. If the file has none, the name that the node announces, or its
+    /// address until then.
     pub name: NodeName,
-    /// The file gives it its name.
+    /// `true` if the name comes from corosync.conf.
     pub named: bool,
-    /// Its votes.
     pub votes: u32,
-    /// Its addresses by link.
+    /// The node's address on each link.
     pub addresses: BTreeMap<LinkId, String>,
 }
 
 impl GroupConf {
-    /// Takes what the group needs; `token_default_ms` holds when the file names no token, and
-    /// `host_name` is what this node, `me`, is called when the file gives it no name.
+    /// Extracts the membership settings from corosync.conf.
+    ///
+    /// `token_default_ms` is used if the file sets no token. `host_name` is used for the local node
+    /// `me` if the file gives it no name.
     pub fn new(conf: &Conf, token_default_ms: u64, me: NodeId, host_name: &NodeName) -> Self {
         let nodes = conf.nodes.values().map(|node| {
             let addresses =
@@ -80,7 +80,7 @@ impl GroupConf {
         }
     }
 
-    /// Returns a node's name, or its number where it has none.
+    /// Returns a node's name, or `node ID` if the node is not configured.
     pub fn name_of(&self, node: NodeId) -> String {
         self.nodes.get(&node).map_or_else(|| format!("node {node}"), |n| n.name.to_string())
     }
@@ -90,216 +90,196 @@ impl GroupConf {
     }
 }
 
-/// Something that happened.
+/// An input to the membership state machine.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
-    /// A heartbeat came in; its seal was good.
-    Heard {
-        /// The link it came on.
-        link: LinkId,
-        /// What it says.
-        heartbeat: Box<Heartbeat>,
-    },
-    /// A packet came in whose seal was not good.
+    /// An authenticated heartbeat was received.
+    Heard { link: LinkId, heartbeat: Box<Heartbeat> },
+    /// A packet was received that failed authentication.
     Unreadable {
-        /// Where it came from, for messages.
+        /// The source address, used in warnings.
         address: String,
-        /// The node it claims to be from.
+        /// The sender that the packet claims to have.
         claims: Option<NodeId>,
-        /// What is wrong with it.
         why: Unreadable,
     },
-    /// Time passed; at `Group::wake_at` at the latest.
+    /// Time has passed. Must be sent no later than `Group::wake_at`.
     Tick {
-        /// How much later this comes than it was due, in milliseconds.
+        /// The delay since the tick was due, in milliseconds.
         late_ms: u64,
     },
-    /// corosync.conf was read again.
+    /// The corosync.conf file was reloaded.
     ConfChanged(Box<GroupConf>),
-    /// This node shall leave in order.
+    /// This node should leave the cluster cleanly.
     LeaveRequested,
-    /// The controller's loop hangs (or runs again): while it hangs no heartbeat is sent.
+    /// The controller's loop has hung (`true`) or resumed (`false`). No heartbeats are sent while
+    /// it hangs.
     Stuck(bool),
-    /// Somebody who knows (the log's sole voter, an operator) says there is nobody to wait for.
+    /// An operator or the only voter of the replicated log has lifted `wait_for_all`.
     WaitForAllSatisfied,
-    /// The log passes the tie breaker of a pair to this node, or takes it back.
+    /// The replicated log has granted (`true`) or revoked (`false`) this node's tie breaker in a
+    /// two-node cluster.
     HoldsTieBreaker(bool),
-    /// An operator sets the votes expected (`pcs quorum expected-votes`); told to every member.
+    /// An operator has set the expected votes (`pcs quorum expected-votes`). Every member receives
+    /// this event.
     ExpectedVotes(u32),
-    /// Whether the configuration lets a side without quorum keep its resources.
+    /// `true` if the configuration lets a partition without quorum keep running its resources.
     ServesWithoutQuorum(bool),
 }
 
-/// Why a packet could not be opened.
+/// The reason that a packet failed authentication.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Unreadable {
-    /// Sealed with another key than ours, or damaged.
+    /// The packet was sealed with a different key, or is corrupt.
     WrongKey,
-    /// From a Systole that seals in another way.
+    /// The sender uses a different packet format version.
     OtherVersion,
-    /// From a node whose `cluster_name` is another one.
+    /// The sender has a different `cluster_name`.
     OtherCluster,
 }
 
-/// Something that must now be done.
+/// An action that the caller must perform.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
     /// Send this heartbeat on this link to these nodes.
     Send {
-        /// The link.
         link: LinkId,
-        /// Its receivers.
         to: Vec<NodeId>,
-        /// What to say; the same on all links.
+        /// The heartbeat, which is the same on all links.
         heartbeat: Heartbeat,
     },
-    /// Answer the node that the last heartbeat came from, which corosync.conf does not list.
+    /// Reply to the sender of the last heartbeat, which is not listed in corosync.conf.
     AnswerUnlisted {
-        /// The link it came on.
+        /// The link on which the last heartbeat arrived.
         link: LinkId,
-        /// What to say.
         heartbeat: Heartbeat,
     },
-    /// This view holds from now on. A view comes again under its number only when `quorate`
-    /// changed in it.
+    /// This view is now installed. The same view number is emitted again only if `quorate` changes.
     View(View),
-    /// A member's node daemon started again in the same boot, in time: nothing of its resources changed.
+    /// A member's node daemon restarted within the token timeout, without a reboot. Its resources
+    /// are unaffected.
     MemberRestarted {
-        /// The member.
         node: NodeId,
-        /// Its new incarnation.
+        /// The new incarnation.
         incarnation: Incarnation,
     },
-    /// A node came or went, as seen from here. A view follows when all agree, or has come already
-    /// when others noticed first: views are what counts, this is for people.
-    Peer {
-        /// The node.
-        node: NodeId,
-        /// What happened to it.
-        change: PeerChange,
-    },
+    /// This node gained or lost contact with a peer.
+    ///
+    /// This effect is informational, so base decisions on views instead. The matching view may come
+    /// before or after it.
+    Peer { node: NodeId, change: PeerChange },
     /// A link to a node went down or came back.
     LinkChange {
-        /// The node.
         node: NodeId,
-        /// The link.
         link: LinkId,
-        /// Whether heartbeats come in on it.
+        /// `true` if heartbeats arrive on the link.
         up: bool,
     },
-    /// This node stood still, or the others have given it up. For this time it must neither fence a
-    /// peer nor go on without one. Comes before the view that lacks them.
+    /// This node was paused, or its peers have dropped it. For the given time, it must neither
+    /// fence a peer nor continue without one.
+    ///
+    /// Emitted before the view that lacks those peers.
     Listen {
-        /// The time in milliseconds.
+        /// The duration in milliseconds.
         ms: u64,
     },
-    /// Somebody should look at this.
+    /// Report a warning to the administrator.
     Warning(Warning),
-    /// The others know that this node leaves; the thread may end.
+    /// This node has finished leaving the cluster, so the heartbeat thread may exit.
     Left,
 }
 
-/// What happened to a peer.
+/// A change in the contact with a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerChange {
-    /// It is heard and hears us.
-    Appeared {
-        /// Its boot.
-        boot: BootId,
-        /// Its incarnation.
-        incarnation: Incarnation,
-    },
-    /// Nothing was heard of it for its token.
+    /// Two-way contact with the peer is established.
+    Appeared { boot: BootId, incarnation: Incarnation },
+    /// The peer was silent for the token timeout.
     Lost {
-        /// Milliseconds since its last heartbeat.
+        /// The time since the peer's last heartbeat, in milliseconds.
         silent_ms: u64,
     },
-    /// Its host was booted again; what ran there is gone.
+    /// The peer's host rebooted, which ended all its resources.
     Rebooted,
-    /// It left in order.
+    /// The peer left the cluster cleanly.
     Left,
 }
 
-/// Which of two ends that differ is the odd one.
+/// The side that is probably misconfigured when two nodes cannot read each other's packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
-    /// Nothing shows it: there are only these two.
+    /// There is no third node to compare with.
     Unknown,
-    /// The other one: this node understands more nodes.
+    /// The peer is misconfigured, because this node has contact with other nodes.
     There,
-    /// This one: it understands nobody.
+    /// This node is misconfigured, because it cannot read packets from several peers and has
+    /// contact with none.
     Here,
 }
 
-/// Something that works but should not stay so.
+/// A membership problem that the administrator should fix.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Warning {
-    /// This node's own thread stood still.
+    /// This node's heartbeat thread was paused.
     OwnPause {
-        /// For how long, in milliseconds.
+        /// The length of the pause in milliseconds.
         ms: u64,
-        /// The token, in milliseconds.
+        /// The token timeout in milliseconds.
         token_ms: u64,
     },
-    /// A node runs with another corosync.conf.
+    /// A peer has a different corosync.conf.
     ConfDiffers {
-        /// Its name.
+        /// The peer's name.
         node: String,
-        /// Its `config_version`.
+        /// The peer's `config_version`.
         theirs: u64,
-        /// Our `config_version`.
+        /// The local `config_version`.
         ours: u64,
     },
-    /// A node that is not in corosync.conf sends with our key.
-    NotInNodelist {
-        /// Its number.
-        node: NodeId,
-    },
-    /// corosync.conf does not list this node any more.
+    /// A node that is not in corosync.conf sends heartbeats with this cluster's key.
+    NotInNodelist { node: NodeId },
+    /// The local corosync.conf no longer lists this node.
     SelfNotInNodelist,
     /// Another node's newer corosync.conf does not list this node.
     Removed {
         /// The other node's name.
         by: String,
     },
-    /// Another machine has our nodeid.
-    SameNodeId {
-        /// The number.
-        node: NodeId,
-    },
-    /// A node's packets cannot be opened.
+    /// Another machine uses this node's `nodeid`.
+    SameNodeId { node: NodeId },
+    /// A peer's packets fail authentication.
     Unreadable {
-        /// Its name, or its address where that is unknown.
+        /// The peer's name, or its address if the name is unknown.
         node: String,
-        /// Where the packets come from.
+        /// The source address of the packets.
         address: String,
-        /// What is wrong.
         why: Unreadable,
-        /// Which end is to be corrected, as far as the other nodes show.
+        /// The side that is probably misconfigured.
         fault: Fault,
     },
-    /// Nodes whose heartbeats arrive, but which do not hear this node.
+    /// Some peers send heartbeats to this node but do not receive its heartbeats.
     Unheard {
-        /// Their names.
+        /// The names of those peers.
         by: Vec<String>,
     },
-    /// Nodes that hear us do not all hear each other, so the view leaves some out.
+    /// Some reachable peers are excluded from the view because they cannot reach all its members.
     NotAllConnected {
-        /// Names of those that are left out.
+        /// The names of the excluded peers.
         left_out: Vec<String>,
     },
 }
 
 impl Warning {
-    /// Tells whether both are about the same trouble, so that one line is enough.
+    /// Returns `true` if both warnings describe the same problem, so that only one needs to be
+    /// logged.
     pub(super) fn is_same_matter(&self, other: &Self) -> bool {
         match (self, other) {
-            // Anybody can send rubbish from any address.
+            // Ignore the address, because an attacker could send garbage from many addresses.
             (
                 Self::Unreadable { node, why, .. },
                 Self::Unreadable { node: other_node, why: other_why, .. },
             ) => node == other_node && why == other_why,
-            // Each of the others says so.
+            // Every peer reports the same removal.
             (Self::Removed { .. }, Self::Removed { .. }) => true,
             _ => self == other,
         }

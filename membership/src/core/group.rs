@@ -1,8 +1,8 @@
-//! The group: who is heard, which view holds, whether it is a quorum.
+//! The membership state machine, which tracks peers, agrees on views and computes quorum.
 //!
-//! Nothing is acknowledged or retried. Each heartbeat carries all its sender knows that others need
-//! (whom it hears, which set it wants, which view it is in), so a lost one costs time, never
-//! agreement. A change is told at once, not at the next beat.
+//! Heartbeats are neither acknowledged nor retried. Each one carries the sender's full state (its
+//! contacts, its proposal and its current view), so a lost heartbeat only delays agreement. A
+//! change triggers an extra heartbeat immediately.
 
 use model::group::LinkId;
 use model::group::Quorum;
@@ -18,19 +18,19 @@ use super::peer::{Contact, Heard, Peer};
 use super::pulse::{Pauses, SendBudget, Warned};
 use super::quorum::{VoteHistory, configured_votes};
 
-/// Lateness of a timer below this is the machine's grain, not a pause.
+/// The threshold below which a late timer counts as scheduling jitter rather than a pause.
 const LATENESS_IGNORED_MS: u64 = 20;
 
-/// The longest time that a node without quorum has a peer prove itself.
+/// The maximum time for which a node without quorum delays readmitting a flapping peer.
 const HOLD_MS_WITHOUT_QUORUM: u64 = 3_000;
 
-/// A node that leaves waits this long for the others' new view.
+/// The maximum time that a leaving node waits for its peers to install a view without it.
 const LEAVE_MS_MAX: u64 = 400;
 
-/// A node that has just started looks for the others for at least this long, however short the token is.
+/// The minimum time that a starting node waits for peers before it forms a view alone.
 const SEARCH_MS_MIN: u64 = 1_000;
 
-/// The core of membership on one node.
+/// The membership state machine of one node.
 #[derive(Clone, Debug)]
 pub struct Group {
     pub(super) me: Identity,
@@ -40,10 +40,10 @@ pub struct Group {
     pub(super) quorum: Quorum,
     pub(super) pauses: Pauses,
     pub(super) warned: Warned,
-    /// How often each node came into the view.
+    /// The number of times that each node has joined the view.
     pub(super) joins: BTreeMap<NodeId, u32>,
     proposal: Proposal,
-    /// The highest view number this node was in or proposed.
+    /// The highest view number that this node has installed or proposed.
     highest: u64,
     history: VoteHistory,
     random: fastrand::Rng,
@@ -51,34 +51,34 @@ pub struct Group {
     sequence: u64,
     last_sent: Option<Heartbeat>,
     has_unsent_news: bool,
-    /// Something happened that may change the view, the votes or what our heartbeat says.
+    /// `true` if the view, the votes and the outgoing heartbeat must be recomputed.
     has_news: bool,
-    /// When to think again though nothing happened.
+    /// The time at which the view must be recomputed even if no event arrives.
     wake_at: Option<Monotonic>,
     next_beat: Monotonic,
     started: Monotonic,
     leaving_since: Option<Monotonic>,
     left: bool,
     stuck: bool,
-    /// The configuration lets a side without quorum keep its resources.
+    /// `true` if the configuration lets a partition without quorum keep running its resources.
     serves_without_quorum: bool,
-    /// The others have gone on without this node for good: their newer corosync.conf lacks it.
+    /// The quorate peers whose newer corosync.conf no longer lists this node.
     removed_by: BTreeSet<NodeId>,
-    /// Peers whose packets could not be opened.
+    /// The peers whose packets have failed authentication.
     unread: BTreeSet<NodeId>,
 }
 
-/// The view this node is in.
+/// This node's current view.
 #[derive(Clone, Debug)]
 pub(super) struct Installed {
     pub(super) stamp: ViewStamp,
     pub(super) view: View,
-    /// Since when.
+    /// The time at which the view was installed.
     at: Monotonic,
 }
 
 impl Group {
-    /// Starts an incarnation; the first tick sends the first heartbeat.
+    /// Creates the state for a new incarnation. The first tick sends the first heartbeat.
     pub fn new(me: Identity, conf: GroupConf, now: Monotonic) -> Self {
         let expected = configured_votes(&conf.rules, &conf.votes());
         Self {
@@ -111,22 +111,22 @@ impl Group {
         }
     }
 
-    /// Returns this node's number.
+    /// Returns the local node's ID.
     pub fn node(&self) -> NodeId {
         self.me.node
     }
 
-    /// Returns the view that holds, if one does yet.
+    /// Returns the current view, or `None` before the first is installed.
     pub fn view(&self) -> Option<&View> {
         self.installed.as_ref().map(|installed| &installed.view)
     }
 
-    /// Returns why the view is or is not a quorum.
+    /// Returns the quorum state of the current view.
     pub fn quorum(&self) -> &Quorum {
         &self.quorum
     }
 
-    /// Advances the group by one event and appends what must now be done to `out`.
+    /// Processes one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Monotonic, event: Event, out: &mut Vec<Effect>) {
         match event {
             Event::Heard { link, heartbeat } => self.hear(now, link, *heartbeat, out),
@@ -156,11 +156,11 @@ impl Group {
         }
         self.expire(now, out);
         self.end_needless_holds(now);
-        // Most heartbeats say what the one before said: then there is nothing to think about.
+        // Most heartbeats repeat the previous one, in which case nothing needs recomputing.
         self.has_news |= self.wake_at.is_some_and(|at| now >= at);
         if self.has_news {
             self.second_losses(now);
-            // An install may clear the way for the next set; after a few rounds nothing changes any more.
+            // Installing a view may enable the next one. This converges within a few rounds.
             for _ in 0..4 {
                 if !self.agree(now, out) {
                     break;
@@ -172,7 +172,7 @@ impl Group {
         self.speak(now, out);
     }
 
-    /// Returns when the group must be told that time passed, at the latest.
+    /// Returns the deadline for the next `Event::Tick`.
     pub fn wake_at(&self, now: Monotonic) -> Monotonic {
         let token = self.conf.token_ms;
         let contacts = self.peers.values().filter_map(|peer| peer.contact.as_ref());
@@ -184,12 +184,12 @@ impl Group {
             .chain(self.has_unsent_news.then(|| self.budget.next_at(now)))
             .filter(|at| *at > now)
             .min();
-        // What is past was handled; only the beat may be overdue.
+        // Past deadlines have been handled already. Only the heartbeat can be overdue.
         let beat = self.next_beat.max(now);
         first.map_or(beat, |first| first.min(beat))
     }
 
-    /// Returns the times at which the view or the votes may change though nothing is heard.
+    /// Returns the times at which the view or the votes may change without any incoming heartbeat.
     fn timers(&self) -> impl Iterator<Item = Monotonic> {
         let patience = self.patience_ms();
         let peers = self.peers.values().flat_map(move |peer| {
@@ -207,7 +207,8 @@ impl Group {
         peers.chain(alone).chain(self.history.last_man_standing_at)
     }
 
-    /// How long a better set that leaves us out may stay a mere wish before we go on without it.
+    /// Returns how long to wait for a peer's competing proposal, or a new peer's contacts, before
+    /// continuing without that peer.
     fn patience_ms(&self) -> u64 {
         self.conf.token_ms / 2
     }
@@ -224,7 +225,8 @@ impl Group {
             self.hear_of_removal(now, &heartbeat, out);
             return;
         }
-        // who sends an ordinary heartbeat lists this node, if need be again
+        // An ordinary heartbeat shows that the sender's corosync.conf lists this node, so any
+        // removal is undone.
         self.has_news |= self.removed_by.remove(&from);
         let Some(peer) = self.peers.get_mut(&from) else {
             self.warn(now, Warning::NotInNodelist { node: from }, out);
@@ -286,8 +288,9 @@ impl Group {
         }
     }
 
-    /// A peer says that its corosync.conf does not list this node. Where that file is newer and the
-    /// peer's side has quorum, it is true: nobody there waits for this node any more.
+    /// Handles a peer's report that its corosync.conf does not list this node.
+    ///
+    /// This node counts as removed only if the peer's file is newer and the peer has quorum.
     fn hear_of_removal(&mut self, now: Monotonic, heartbeat: &Heartbeat, out: &mut Vec<Effect>) {
         let newer = heartbeat.conf_version > self.conf.version;
         if !newer || !heartbeat.quorate || !self.peers.contains_key(&heartbeat.from) {
@@ -307,11 +310,11 @@ impl Group {
         why: Unreadable,
         out: &mut Vec<Effect>,
     ) {
-        // What claims to be from us, or from nobody we know, is noise on the wire.
+        // Ignore packets that claim to come from this node or from an unknown node.
         let Some(claims) = claims.filter(|node| self.peers.contains_key(node)) else { return };
         self.unread.insert(claims);
         if now.since(self.started) < self.conf.token_ms {
-            // Who else can be heard shows which end is wrong.
+            // Wait for contact with other peers first, which shows which side is misconfigured.
             return;
         }
         let hears_others = self.peers.values().any(|peer| peer.contact.is_some());
@@ -334,7 +337,7 @@ impl Group {
         }
         let token_ms = self.conf.token_ms;
         if late_ms >= token_ms / 2 {
-            // Each pause is worth a line of its own.
+            // Bypass deduplication so that every pause is logged.
             out.push(Effect::Warning(Warning::OwnPause { ms: late_ms, token_ms }));
             if Safeguard::PausedNodeListens.is_enabled() {
                 let contacts = self.peers.values_mut().filter_map(|peer| peer.contact.as_mut());
@@ -352,7 +355,7 @@ impl Group {
             self.warn(now, Warning::SelfNotInNodelist, out);
         }
         for (id, node) in conf.nodes.iter_mut().filter(|(_, node)| !node.named) {
-            // what it calls itself was learned from its heartbeats
+            // Keep the name that was learned from the node's heartbeats.
             let known = self.conf.nodes.get(id).filter(|known| !known.named);
             if let Some(known) = known.filter(|known| known.addresses == node.addresses) {
                 node.name.clone_from(&known.name);
@@ -377,7 +380,7 @@ impl Group {
         self.conf = conf;
     }
 
-    /// Loses those who were silent for too long, takes links down and up.
+    /// Declares peers lost if they have been silent for too long, and updates the link states.
     fn expire(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let token_ms = self.conf.token_ms;
         let expired = self.take_expired(now);
@@ -401,7 +404,7 @@ impl Group {
         }
     }
 
-    /// Tells whether a peer's contact counts for a view.
+    /// Returns `true` if a peer is eligible to be a member of the next view.
     pub(super) fn is_taken(&self, now: Monotonic, node: NodeId, peer: &Peer) -> bool {
         let Some(contact) = &peer.contact else { return false };
         contact.hears_us
@@ -411,9 +414,12 @@ impl Group {
             && !self.has_left_us_out(node, contact)
     }
 
-    /// Takes a peer at once that was to prove itself first, where both sides may run the same
-    /// resources: while they are apart, these stay active twice. A node without quorum serves nobody,
-    /// and may soon be fenced: it takes a quorate peer at once, and any other after a short time.
+    /// Ends the readmission delay of flapping peers where waiting would do harm.
+    ///
+    /// If both partitions may run the same resources, the peer is admitted immediately, because the
+    /// resources stay active twice until they merge. A node without quorum runs nothing and may
+    /// soon be fenced, so it admits a quorate peer immediately and any other peer after a short
+    /// delay.
     fn end_needless_holds(&mut self, now: Monotonic) {
         let (quorate, anyway) = (self.quorum.quorate, self.serves_without_quorum);
         for contact in self.peers.values_mut().filter_map(|peer| peer.contact.as_mut()) {
@@ -430,8 +436,10 @@ impl Group {
         }
     }
 
-    /// A member of our view that is in a later one without us gave us up: we must first be
-    /// without it, too, so that what runs here learns of it.
+    /// Returns `true` if a member of this node's view has installed a later view without this node.
+    ///
+    /// This node must then install a view without that member before rejoining, so that the local
+    /// controller sees the split.
     fn has_left_us_out(&self, node: NodeId, contact: &Contact) -> bool {
         let (Some(ours), Some(theirs)) = (&self.installed, &contact.last.installed) else {
             return false;
@@ -441,8 +449,8 @@ impl Group {
             && !theirs.members.contains(&self.me.node)
     }
 
-    /// Proposes the best set, and installs it when all its members propose the same. Tells whether
-    /// it did.
+    /// Proposes the best set of nodes, and installs it as the view if all its members propose the
+    /// same. Returns `true` if a view was installed.
     fn agree(&mut self, now: Monotonic, out: &mut Vec<Effect>) -> bool {
         if self.leaving_since.is_some() {
             return false;
@@ -481,7 +489,8 @@ impl Group {
         true
     }
 
-    /// A node that has just started looks around for a token before it believes to be alone.
+    /// Returns `true` if this node has just started and must keep waiting for peers before it forms
+    /// a view alone.
     fn waits_for_company(&self, now: Monotonic, members: usize) -> bool {
         self.installed.is_none()
             && members == 1
@@ -530,7 +539,8 @@ impl Group {
         let had_quorum = self.quorum.quorate;
         self.judge(stamp.number, &claims);
         if self.quorum.quorate && !had_quorum {
-            // This node was itself apart from the majority, so its losses say nothing about the absent nodes.
+            // This node was itself cut off from the majority, so do not count its lost contacts
+            // against the absent nodes.
             let absent = self.peers.iter_mut().filter(|(node, _)| !stamp.members.contains(node));
             absent.for_each(|(_, peer)| peer.forgive(now));
         }
@@ -539,7 +549,8 @@ impl Group {
         self.installed = Some(Installed { stamp, view, at: now });
     }
 
-    /// Warns of nodes whose heartbeats come in, but which have not heard ours for a while.
+    /// Warns about peers that send heartbeats but have not received this node's heartbeats for two
+    /// token timeouts.
     fn watch_unheard(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let patience = 2 * self.conf.token_ms;
         let mut by = Vec::new();
@@ -556,7 +567,8 @@ impl Group {
         }
     }
 
-    /// Warns of nodes that reach us but cannot be in the view because others don't hear them.
+    /// Warns about peers that reach this node but are excluded from the view because they cannot
+    /// reach other members.
     fn watch_connections(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let Some(installed) = &self.installed else { return };
         let patience = 2 * self.conf.token_ms;
@@ -616,7 +628,7 @@ impl Group {
         }
     }
 
-    /// Sends a heartbeat when one is due or has something new to say.
+    /// Sends a heartbeat if one is due or if its contents have changed.
     fn speak(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let due = now >= self.next_beat;
         if due {
@@ -656,7 +668,8 @@ impl Group {
         }
     }
 
-    /// Ends the leave once the others are in a view without us, or there was time enough for it.
+    /// Completes a clean leave once all peers have installed a view without this node, or after a
+    /// timeout.
     fn end_leave(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let Some(since) = self.leaving_since else { return };
         let mut others = self.peers.values().filter_map(|peer| peer.contact.as_ref());
@@ -675,7 +688,7 @@ impl Group {
     }
 }
 
-/// Makes an empty record of every other node with the links both ends have.
+/// Creates the initial state for each peer, with the links that it shares with this node.
 fn peers_of(conf: &GroupConf, me: NodeId) -> BTreeMap<NodeId, Peer> {
     let own = conf.nodes.get(&me).map(|node| &node.addresses);
     let peers = conf.nodes.iter().filter(|(node, _)| **node != me).map(|(node, their)| {

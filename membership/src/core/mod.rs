@@ -1,23 +1,26 @@
-//! Membership's decisions: told what was heard and what time it is, they answer with what to send
-//! and which view holds.
+//! The membership state machine. It takes heartbeats and the current time, and returns heartbeats
+//! to send and views to install.
 //!
-//! # How a view comes about
+//! # How a view is formed
 //!
-//! 1. **Contact.** A heartbeat names everybody its sender hears, each with a challenge to it and an
-//!    echo of its challenge. An incarnation of a peer counts only after it has echoed our challenge, which
-//!    is made anew for each contact: no recorded packet can do that (`peer`).
-//! 2. **Silence.** A peer is lost when nothing new was heard of it on any link for the larger of
-//!    both tokens, plus our own lateness since. Lost is lost: it, a reboot and an orderly leave bar
-//!    the peer until a view without it has held here, so that whoever looks at views sees it go.
-//!    A node that has missed most members leaves the verdict to the others (`group::blame`).
-//! 3. **Choice.** Each node picks the best fully connected set it can be in, by an order that is
-//!    the same for all (`agreement`), and proposes it with a number above all it was in.
-//! 4. **Agreement.** A set holds as soon as all its members are seen proposing it with one number,
-//!    the highest any of them named. Who learns that others went on without it first is in a view
-//!    without them. Who is left out by a set that does not come about goes on after half a token.
-//! 5. **Same member.** A new incarnation in the same boot, in contact before the token is over, takes the
-//!    place of the old one; what others say of its contacts is presumed unchanged meanwhile.
-//! 6. **Votes** are judged from what the members announce, so all come to one verdict (`quorum`).
+//! 1. **Contact.** A heartbeat lists every peer that its sender receives from, with a challenge for
+//!    that peer and an echo of that peer's challenge. A peer's incarnation counts only after it
+//!    echoes a fresh challenge, so replayed packets cannot establish contact (`peer`).
+//! 2. **Loss.** A peer is lost if no new heartbeat arrives on any link for the larger of both token
+//!    timeouts, plus any local pause. A peer that was lost, rebooted or left cannot rejoin until a
+//!    view without it is installed, so that users of views always see it leave. A node that has
+//!    missed heartbeats from most members defers to the other nodes (`group::blame`).
+//! 3. **Choice.** Each node picks the best fully connected set that includes itself, using a
+//!    ranking shared by all nodes (`agreement`). It proposes that set with a number higher than all
+//!    its earlier views.
+//! 4. **Agreement.** A set is installed once all its members propose it with the same number, which
+//!    is the highest that any of them proposed. A node that its peers have dropped first installs a
+//!    view without them. If a competing set excludes a node but is not installed, that node
+//!    continues after half a token timeout.
+//! 5. **Restart.** A new incarnation in the same boot replaces the old one if it makes contact
+//!    within the token timeout. Meanwhile, its contacts with other nodes are presumed unchanged.
+//! 6. **Quorum.** Quorum is computed from the votes that the members announce, so all members get
+//!    the same result (`quorum`).
 #![warn(clippy::wildcard_enum_match_arm)]
 
 mod agreement;
@@ -29,8 +32,10 @@ mod pulse;
 pub mod quorum;
 mod status;
 
-/// Milliseconds after which a node daemon whose loop does not go round is stuck: its heartbeats stop.
-/// One that is only late, on a busy machine or a slow disk, is not to cost the cluster its DC.
+/// The time without progress after which the node daemon's loop counts as hung and heartbeats stop,
+/// in milliseconds.
+///
+/// It is long enough that a busy machine or a slow disk does not cost the cluster its DC.
 pub(crate) const STUCK_MS: u64 = 5_000;
 
 pub use event::{

@@ -1,4 +1,4 @@
-//! One peer as seen from here: contact by challenge and echo, silence, links.
+//! Tracks one peer: the challenge-and-echo handshake, timeouts and link states.
 
 use model::group::LinkId;
 use std::collections::BTreeMap;
@@ -8,68 +8,71 @@ use model::{BootId, Incarnation, Monotonic};
 use super::beat::{ContactReport, HEARTBEAT_INTERVAL_MS_MAX, Heartbeat};
 use super::event::Identity;
 
-/// Returns the silence in which three heartbeats were missed and the fourth is not due yet.
+/// Returns the silence after which a peer is overdue: three and a half heartbeat intervals.
 const fn overdue_ms(interval_ms: u64) -> u64 {
     3 * interval_ms + interval_ms / 2
 }
 
-/// A contact counts as unsteady for this many tokens after it was overdue. A cable that loses half of
-/// all packets makes it overdue several times in this period.
+/// The number of token timeouts for which a contact counts as unreliable after it was overdue.
+///
+/// A cable that loses half of all packets makes the contact overdue several times in this period.
 const MISS_MEMORY_TOKENS: u64 = 10;
 
-/// A peer that keeps getting lost without having died must stay this long before it is taken, at
-/// most, so that a bad cable cannot change the view for ever.
+/// The maximum delay before a flapping peer is readmitted. The delay keeps a bad cable from
+/// changing the view constantly.
 const HOLD_MS_MAX: u64 = 10_000;
 
-/// After this time without a loss, losses are forgotten.
+/// The time without a loss after which a peer's flap count is reset.
 const FLAPS_FORGOTTEN_MS: u64 = 60_000;
 
-/// What is known of one peer.
+/// The state of one peer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Peer {
-    /// The incarnation of it that is heard and has proved to hear us.
+    /// The peer's incarnation that has completed the handshake, if any.
     pub(super) contact: Option<Contact>,
-    /// An incarnation of it that has not proved anything yet; may be a replay of old packets.
+    /// An incarnation that has not completed the handshake yet. Its packets may be replays.
     candidate: Option<Candidate>,
-    /// Its links, by number.
     pub(super) links: BTreeMap<LinkId, Link>,
-    /// It was lost, rebooted or left while in our view: a view without it must come first.
+    /// `true` if the peer cannot be a member until a view without it is installed, for example
+    /// after it was lost, rebooted or left.
     pub(super) barred: bool,
-    /// Since when it has preferred a better set without us.
+    /// The time since which the peer has proposed a better set that excludes this node.
     pub(super) outbid_since: Option<Monotonic>,
-    /// Since when it is heard without hearing us.
+    /// The time since which heartbeats arrive from the peer but do not reach it.
     pub(super) deaf_since: Option<Monotonic>,
-    /// The incarnation that was lost last, when, and how often in a row.
+    /// The last lost incarnation, the time of the loss, and the number of recent losses.
     flaps: Option<(Incarnation, Monotonic, u32)>,
 }
 
-/// An incarnation of a peer that is heard and hears us.
+/// A peer incarnation that has completed the challenge-and-echo handshake.
 #[derive(Clone, Debug)]
 pub(super) struct Contact {
     pub(super) boot: BootId,
     pub(super) incarnation: Incarnation,
-    /// What it must echo.
+    /// The challenge that the peer must echo.
     challenge: u64,
-    /// What we must echo.
+    /// The challenge that this node must echo.
     their_challenge: u64,
-    /// When a new heartbeat last came in on any link.
+    /// The time at which the last new heartbeat arrived on any link.
     pub(super) heard_at: Monotonic,
-    /// Our own lateness since then, which is not its fault.
+    /// The time that this node was paused since the last heartbeat, which extends the peer's
+    /// deadline.
     grace_ms: u64,
-    /// This node has stood still during the present silence, and has begun the token anew.
+    /// `true` if the token timeout has already been restarted for a local pause since the last
+    /// heartbeat.
     is_renewed: bool,
-    /// When a heartbeat last ended a silence in which the contact was overdue.
+    /// The last time at which the contact was found to be overdue.
     missed_at: Option<Monotonic>,
-    /// Its last heartbeat.
+    /// The last heartbeat received.
     pub(super) last: Heartbeat,
-    /// It echoes our challenge.
+    /// `true` if the peer's last heartbeat echoed this node's challenge.
     pub(super) hears_us: bool,
-    /// Since when it does.
+    /// The time since which the peer has echoed this node's challenge.
     pub(super) hears_us_since: Monotonic,
-    /// It is not taken before this.
+    /// The earliest time at which the peer may join a view.
     pub(super) taken_from: Monotonic,
-    /// It was taken over from an earlier incarnation in our view; until then its other contacts are
-    /// presumed to be as they were.
+    /// The time until which a restarted member is presumed to have the same contacts as its
+    /// previous incarnation.
     pub(super) presumed_until: Option<Monotonic>,
 }
 
@@ -87,25 +90,26 @@ struct Candidate {
 pub(super) struct Link {
     pub(super) up: bool,
     sequence: u64,
-    /// When the link counts as down unless another heartbeat arrives on it.
+    /// The time at which the link counts as down unless another heartbeat arrives on it.
     pub(super) down_at: Monotonic,
 }
 
-/// What a heartbeat meant for its sender's peer.
+/// The change that a received heartbeat caused in the peer's state.
 #[derive(Debug)]
 pub(super) enum Heard {
-    /// Nothing, or no more than that the known incarnation goes on and has nothing new to say.
+    /// The heartbeat was stale or contained no changes.
     Nothing,
-    /// It says something new.
+    /// The heartbeat contained changes.
     News,
-    /// It began to leave.
+    /// The peer has begun to leave the cluster.
     Leaving,
-    /// A new incarnation of it proved that it hears us; the one before, if that was still in contact.
+    /// A new incarnation completed the handshake. Holds the previous contact, if there was one.
     NewIncarnation(Option<Box<Contact>>),
 }
 
 impl Contact {
-    /// Returns when its silence makes it lost. Of our token and its own the longer one counts.
+    /// Returns the time at which the peer is lost unless a heartbeat arrives. The longer of the two
+    /// nodes' token timeouts applies.
     pub(super) fn deadline(&self, token_ms: u64) -> Monotonic {
         // An older version sends at the longest interval, however short its token is.
         let allowed_ms = token_ms.max(self.last.token_ms.into()).max(self.overdue_ms());
@@ -122,7 +126,7 @@ impl Contact {
         now >= self.heard_at + self.overdue_ms() + self.grace_ms
     }
 
-    /// Returns `true` if the contact is overdue, or was so recently.
+    /// Returns `true` if the contact is overdue or was overdue recently.
     pub(super) fn was_missed(&self, now: Monotonic, token_ms: u64) -> bool {
         self.last_missed(now, token_ms).is_some()
     }
@@ -133,11 +137,13 @@ impl Contact {
         if self.is_overdue(now) { Some(now) } else { self.missed_at.filter(is_recent) }
     }
 
-    /// Begins the token anew after a standstill of this node. This works once in a silence, so that a
-    /// node that stands still again and again still notices a death.
+    /// Restarts the token timeout after a pause of this node.
+    ///
+    /// This works only once between two heartbeats, so that a node that pauses repeatedly still
+    /// detects a dead peer.
     pub(super) fn renew_token(&mut self, now: Monotonic) {
         if self.is_overdue(now) {
-            // it was late before the standstill
+            // The peer was already overdue before the pause.
             self.missed_at = Some(now);
         }
         if !std::mem::replace(&mut self.is_renewed, true) {
@@ -145,7 +151,7 @@ impl Contact {
         }
     }
 
-    /// Returns the time from which it hears us and need not prove itself any more.
+    /// Returns the time from which contact is two-way and any readmission delay has ended.
     pub(super) fn usable_since(&self) -> Monotonic {
         self.hears_us_since.max(self.taken_from)
     }
@@ -154,7 +160,8 @@ impl Contact {
         self.presumed_until.is_some_and(|until| now < until)
     }
 
-    /// Takes a heartbeat and tells whether it says anything new.
+    /// Records a heartbeat. Returns `true` if it differs from the previous one in more than its
+    /// sequence number.
     fn take(&mut self, now: Monotonic, heartbeat: Heartbeat, me: &Identity) -> bool {
         let report = heartbeat.report_on(me.node, me.incarnation);
         let hears_us = report.is_some_and(|report| report.echo == self.challenge);
@@ -188,13 +195,15 @@ impl Link {
 }
 
 impl Peer {
-    /// Makes the record of a peer nothing was heard of.
+    /// Creates the state for a peer that has not sent any heartbeat yet.
     pub(super) fn new(links: impl Iterator<Item = LinkId>) -> Self {
         Self { links: links.map(|link| (link, Link::default())).collect(), ..Self::default() }
     }
 
-    /// Takes a heartbeat. Only a new heartbeat of an incarnation that has proved to hear us counts as a
-    /// sign of life: a copy of an old one, or of an old incarnation, changes nothing.
+    /// Processes a heartbeat from this peer.
+    ///
+    /// Only a new heartbeat from an incarnation that has completed the handshake shows that the
+    /// peer is alive. Duplicates and heartbeats from old incarnations do not.
     pub(super) fn hear(
         &mut self,
         now: Monotonic,
@@ -248,7 +257,7 @@ impl Peer {
         let report = heartbeat.report_on(me.node, me.incarnation).copied();
         candidate.their_challenge = report.map_or(0, |report| report.challenge);
         if report.is_none_or(|report| report.echo != candidate.challenge) {
-            // Our next heartbeat must carry the challenge, or the echo.
+            // This node's next heartbeat must carry the new challenge or echo.
             let same = known == (true, candidate.their_challenge);
             return if same { Heard::Nothing } else { Heard::News };
         }
@@ -275,7 +284,8 @@ impl Peer {
             }
             _ => 0,
         };
-        // A peer that was lost without having died was missed, too.
+        // A peer that was lost and returns with the same incarnation also counts as recently
+        // overdue.
         let lost_before =
             self.flaps.filter(|(incarnation, ..)| *incarnation == heartbeat.incarnation);
         let missed_at = lost_before.map(|_| now);
@@ -302,18 +312,18 @@ impl Peer {
         Heard::NewIncarnation(self.contact.replace(contact).map(Box::new))
     }
 
-    /// Tells whether it is heard but does not show that it hears us.
+    /// Returns `true` if heartbeats arrive from the peer but do not echo this node's challenge.
     pub(super) fn is_deaf(&self, now: Monotonic) -> bool {
         match &self.contact {
             Some(contact) => !contact.hears_us && !contact.last.leaving,
-            // Old packets that somebody repeats are no sign of life.
+            // Replayed old packets do not show that the peer is alive.
             None => self
                 .candidate
                 .is_some_and(|c| now.since(c.heard_at) < overdue_ms(HEARTBEAT_INTERVAL_MS_MAX)),
         }
     }
 
-    /// Adds this node's own lateness to what its peer and its links are allowed.
+    /// Extends the deadlines of the peer and its links by the length of a local pause.
     pub(super) fn allow(&mut self, late_ms: u64) {
         if let Some(contact) = &mut self.contact {
             contact.grace_ms += late_ms;
@@ -323,8 +333,8 @@ impl Peer {
         }
     }
 
-    /// Forgets a contact whose silence was too long. If the fault is this node's own, the loss does not
-    /// lengthen the time for which the peer must prove itself.
+    /// Removes a contact that has timed out. If `is_own_fault` is `true`, the loss does not
+    /// lengthen the peer's readmission delay.
     pub(super) fn lose(&mut self, now: Monotonic, is_own_fault: bool) -> Option<Contact> {
         self.candidate = None;
         self.outbid_since = None;
@@ -337,7 +347,7 @@ impl Peer {
         Some(contact)
     }
 
-    /// Forgets how often it was lost, and ends the time in which it must prove itself.
+    /// Resets the flap count and ends the readmission delay.
     pub(super) fn forgive(&mut self, now: Monotonic) {
         if let Some((_, _, times)) = &mut self.flaps {
             *times = 0;
@@ -347,7 +357,7 @@ impl Peer {
         }
     }
 
-    /// Takes down or up the links whose state changed and names them.
+    /// Updates the link states and returns the links that changed, with `true` for up.
     pub(super) fn judge_links(&mut self, now: Monotonic) -> Vec<(LinkId, bool)> {
         let mut changed = Vec::new();
         let heard = self.contact.is_some();
@@ -361,7 +371,7 @@ impl Peer {
         changed
     }
 
-    /// Drops a candidate that fell silent; tells whether there was one.
+    /// Drops the candidate incarnation if it has timed out. Returns `true` if it was dropped.
     pub(super) fn forget_candidate(&mut self, now: Monotonic, token_ms: u64) -> bool {
         let silent = self.candidate.is_some_and(|known| now.since(known.heard_at) >= token_ms);
         if silent {
@@ -370,7 +380,8 @@ impl Peer {
         silent
     }
 
-    /// Returns what our heartbeat says of this peer; `taken` tells whether its contact counts.
+    /// Returns the reports about this peer for an outgoing heartbeat. `taken` is `true` if the peer
+    /// is eligible for a view.
     pub(super) fn reports(
         &self,
         now: Monotonic,

@@ -1,5 +1,5 @@
-//! Small clocks and counters of the group: own pauses, the budget for extra heartbeats, warnings
-//! already given, challenges.
+//! Bookkeeping for the membership state machine: local pauses, the rate limit for extra heartbeats,
+//! and recent warnings.
 
 use std::collections::VecDeque;
 
@@ -9,7 +9,7 @@ use super::event::Warning;
 
 const HOUR_MS: u64 = 3_600_000;
 
-/// The longest pause of this node's own thread in the last day, by the hour.
+/// The longest pause of the heartbeat thread in each hour of the last day.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pauses(VecDeque<(u64, u64)>);
 
@@ -30,8 +30,10 @@ impl Pauses {
     }
 }
 
-/// Heartbeats that may be sent besides the regular ones. A view needs about four; a network that
-/// changes all the time must not make a storm.
+/// A token bucket for heartbeats sent in addition to the regular ones.
+///
+/// Forming a view takes about four. The limit keeps an unstable network from causing a packet
+/// storm.
 #[derive(Clone, Debug)]
 pub(super) struct SendBudget {
     left: u64,
@@ -46,7 +48,7 @@ impl SendBudget {
         Self { left: BUDGET_MAX, filled_at: now }
     }
 
-    /// Takes one out if there is one.
+    /// Consumes one unit of the budget. Returns `false` if the budget is exhausted.
     pub(super) fn take(&mut self, now: Monotonic) -> bool {
         let refills = now.since(self.filled_at) / BUDGET_REFILL_MS;
         self.left = (self.left + refills).min(BUDGET_MAX);
@@ -56,20 +58,20 @@ impl SendBudget {
         some
     }
 
-    /// Returns when there will be one.
+    /// Returns the time of the next refill.
     pub(super) fn next_at(&self, now: Monotonic) -> Monotonic {
         (self.filled_at + BUDGET_REFILL_MS).max(now + 1)
     }
 }
 
-/// Warnings already given, so that one trouble is one line a minute and not ten a second.
+/// The recently emitted warnings, used to limit each to one log line per minute.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Warned(Vec<(Warning, Monotonic)>);
 
 const WARN_AGAIN_MS: u64 = 60_000;
 
-/// Different warnings remembered; their number is bounded by the nodes, but packets from outside
-/// may name many numbers.
+/// The maximum number of remembered warnings. The limit is needed because incoming packets can
+/// claim many node IDs.
 const WARNINGS_MAX: usize = 100;
 
 impl Warned {
@@ -87,12 +89,13 @@ impl Warned {
         self.0.clear();
     }
 
-    /// Takes back what is over, so that status does not show it any more, and it is news again.
+    /// Removes resolved warnings, so that the status no longer shows them and a recurrence is
+    /// logged.
     pub(super) fn take_back(&mut self, is_over: impl Fn(&Warning) -> bool) {
         self.0.retain(|(warning, _)| !is_over(warning));
     }
 
-    /// Returns what was warned of in the last minute.
+    /// Returns the warnings emitted in the last minute.
     pub(super) fn current(&self, now: Monotonic) -> impl Iterator<Item = &Warning> {
         self.0.iter().filter(move |(_, at)| now.since(*at) < WARN_AGAIN_MS).map(|(w, _)| w)
     }

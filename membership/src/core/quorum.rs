@@ -1,4 +1,5 @@
-//! Votes: votequorum's rules as functions of configuration, members and what happened before.
+//! The quorum rules of corosync's votequorum, as functions of the configuration, the members and
+//! earlier views.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,25 +8,26 @@ use model::{Monotonic, NodeId};
 
 use corosync_conf::{QuorumSettings, TieBreaker};
 
-/// The rules of one cluster, from section quorum.
+/// The settings from the `quorum` section of corosync.conf.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VoteRules {
-    /// Votes of all nodes together, if the file says so; else those of the nodelist.
+    /// The configured total of votes. If `None`, the sum of the nodelist's votes is used.
     pub expected_votes: Option<u32>,
-    /// One of two goes on alone.
+    /// `true` if one node of a two-node cluster has quorum alone.
     pub two_node: bool,
-    /// Nothing is quorate before all nodes were seen at once.
+    /// `true` if there is no quorum until all nodes have been present at the same time.
     pub wait_for_all: bool,
-    /// After this time in milliseconds the survivors are all that is expected.
+    /// The `last_man_standing` window in milliseconds, after which the expected votes drop to those
+    /// of the remaining members.
     pub last_man_standing_ms: Option<u64>,
-    /// Which half of an even split goes on.
+    /// The rule that selects which half of an even split keeps quorum.
     pub auto_tie_breaker: Option<TieBreaker>,
-    /// An orderly leave lowers what is expected, down to the file's number.
+    /// `true` if a clean leave lowers the expected votes, though not below `expected_votes`.
     pub allow_downscale: bool,
 }
 
 impl VoteRules {
-    /// Reads the rules: `two_node` implies `wait_for_all` unless that is given, and yields to
+    /// Reads the rules. `two_node` enables `wait_for_all` by default, and is overridden by
     /// `auto_tie_breaker`.
     pub fn new(quorum: &QuorumSettings) -> Self {
         let two_node = quorum.two_node;
@@ -42,53 +44,58 @@ impl VoteRules {
     }
 }
 
-/// What a node remembers of votes between views.
+/// The quorum state that a node keeps between views.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VoteHistory {
-    /// Votes expected now: the file's, raised by newcomers, lowered by the special features.
+    /// The current expected votes. The value starts as configured, rises when nodes join, and is
+    /// lowered by options such as `last_man_standing`.
     pub expected: u32,
-    /// The most that was ever expected.
+    /// The highest value that `expected` has had.
     pub highest_expected: u32,
-    /// All nodes were seen at once, or somebody who knows said so.
+    /// `true` if all nodes have been present at the same time, or `wait_for_all` was lifted.
     pub wait_for_all_satisfied: bool,
-    /// Number and members of the last quorate view this node was in.
+    /// The number and members of this node's last quorate view.
     pub last_quorate: Option<(u64, BTreeSet<NodeId>)>,
-    /// When last_man_standing lowers what is expected.
+    /// The time at which `last_man_standing` will lower the expected votes.
     pub last_man_standing_at: Option<Monotonic>,
-    /// The log has passed the tie breaker to this node: it is the only voter, and no other node runs anything.
+    /// `true` if the replicated log has granted this node the tie breaker, because it is the only
+    /// voter and no other node runs resources.
     pub holds_tie_breaker: bool,
 }
 
-/// What another member says about votes.
+/// The vote information that a member announces.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct VoteClaim {
-    /// Its own votes.
+    /// The member's own votes.
     pub votes: u32,
-    /// Votes it expects.
+    /// The total votes that the member expects.
     pub expected: u32,
-    /// Its installed view is quorate.
+    /// `true` if the member's installed view has quorum.
     pub quorate: bool,
-    /// It need not wait for all.
+    /// `true` if `wait_for_all` no longer blocks quorum on the member.
     pub wait_for_all_satisfied: bool,
-    /// The last quorate view it was in, and the node whose half of that goes on after an even
-    /// split.
+    /// The number of the member's last quorate view, and the node whose partition wins an even
+    /// split of that view.
     pub tie: Option<(u64, NodeId)>,
 }
 
 impl VoteHistory {
-    /// Starts with what the file expects.
+    /// Creates the initial state from the configured expected votes.
     pub fn new(configured: u32) -> Self {
         Self { expected: configured, highest_expected: configured, ..Self::default() }
     }
 
-    /// Returns what this node says about even splits.
+    /// Returns the number of the last quorate view and its tie-breaker node, if `auto_tie_breaker`
+    /// is enabled.
     pub fn tie(&self, rules: &VoteRules) -> Option<(u64, NodeId)> {
         let (number, members) = self.last_quorate.as_ref()?;
         Some((*number, tie_winner(rules.auto_tie_breaker.as_ref()?, members)?))
     }
 
-    /// Settles what is expected in a new view: a quorate member knows better than newcomers, and
-    /// newcomers raise it.
+    /// Sets the expected votes for a new view.
+    ///
+    /// Values announced by quorate members take precedence. The result is at least the sum of the
+    /// members' votes.
     pub fn enter(&mut self, members: &BTreeMap<NodeId, VoteClaim>) {
         let total: u32 = members.values().map(|claim| claim.votes).sum();
         let quorate = members.values().filter(|claim| claim.quorate).map(|claim| claim.expected);
@@ -96,17 +103,17 @@ impl VoteHistory {
         self.expect(claimed.unwrap_or(0).max(total));
     }
 
-    /// Sets what is expected.
+    /// Sets the expected votes.
     pub fn expect(&mut self, votes: u32) {
         self.expected = votes.max(1);
         self.highest_expected = self.highest_expected.max(self.expected);
     }
 }
 
-/// Judges view `number` and notes in the history what must be remembered of it.
+/// Computes the quorum of view `number` and updates `history`.
 ///
-/// `members` holds what each member (this node too) claims; `nodelist` the votes of the file. All
-/// members see the same claims, so all come to the same result.
+/// `members` holds the claims of all members, including this node. `nodelist` holds the votes from
+/// corosync.conf. All members see the same claims, so all get the same result.
 pub fn judge(
     rules: &VoteRules,
     nodelist: &BTreeMap<NodeId, u32>,
@@ -125,17 +132,19 @@ pub fn judge(
     }
     let held_back = rules.wait_for_all && !history.wait_for_all_satisfied;
 
-    // The latest quorate view any of them was in is the one that was split.
+    // The view that was split is the latest quorate view of any member.
     let winner = members.values().filter_map(|claim| claim.tie).max().map(|(_, winner)| winner);
     let is_half = !two_node && total.saturating_mul(2) == expected;
     let has_winner = winner.is_some_and(|winner| members.contains_key(&winner));
-    // Other members would not know of the handover, so it counts only for a node that is alone.
+    // Other members would not know that this node was granted the tie breaker, so it counts only if
+    // the node is alone.
     let is_handed_over = history.holds_tie_breaker && members.len() == 1;
     let by_tie_breaker =
         is_half && rules.auto_tie_breaker.is_some() && (has_winner || is_handed_over);
     let enough = total >= needed || by_tie_breaker;
     let quorate = enough && !held_back;
-    // A quorum by handover must end with the handover, so it does not make this node the next winner.
+    // Quorum from a granted tie breaker must end when the grant is revoked, so it must not make
+    // this node the next tie winner.
     if quorate && (total >= needed || has_winner) {
         history.last_quorate = Some((number, members.keys().copied().collect()));
     }
@@ -153,7 +162,7 @@ pub fn judge(
         two_node,
         wait_for_all: rules.wait_for_all,
         last_man_standing: rules.last_man_standing_ms.is_some(),
-        // an odd number has no even split; votequorum leaves the flag out then
+        // An odd number of votes cannot split evenly, so votequorum omits the flag.
         auto_tie_breaker: rules.auto_tie_breaker.is_some()
             && (rules.wait_for_all || expected.is_multiple_of(2)),
         allow_downscale: rules.allow_downscale,
@@ -163,7 +172,7 @@ pub fn judge(
     }
 }
 
-/// Returns the node whose half goes on after an even split of `before`.
+/// Returns the node whose partition keeps quorum after an even split of `before`.
 fn tie_winner(breaker: &TieBreaker, before: &BTreeSet<NodeId>) -> Option<NodeId> {
     match breaker {
         TieBreaker::Lowest => before.first().copied(),
@@ -172,7 +181,7 @@ fn tie_winner(breaker: &TieBreaker, before: &BTreeSet<NodeId>) -> Option<NodeId>
     }
 }
 
-/// Returns the votes the file expects.
+/// Returns the expected votes according to corosync.conf.
 pub fn configured_votes(rules: &VoteRules, nodelist: &BTreeMap<NodeId, u32>) -> u32 {
     rules.expected_votes.unwrap_or_else(|| nodelist.values().sum())
 }
@@ -181,7 +190,7 @@ pub fn configured_votes(rules: &VoteRules, nodelist: &BTreeMap<NodeId, u32>) -> 
 mod tests {
     use super::*;
 
-    /// A cluster of nodes with one vote each that goes from view to view.
+    /// A test cluster with one vote per node that moves through a series of views.
     struct Votes {
         rules: VoteRules,
         nodelist: BTreeMap<NodeId, u32>,
@@ -198,7 +207,7 @@ mod tests {
             Self { rules, nodelist, history, quorate: false, number: 0 }
         }
 
-        /// A view of these; all of them have this node's history.
+        /// Installs a view of `members`, all of which share this node's history.
         fn view(&mut self, members: impl IntoIterator<Item = u32>) -> Quorum {
             let claim = VoteClaim {
                 votes: 1,

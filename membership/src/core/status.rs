@@ -1,4 +1,4 @@
-//! What tools may know of the group.
+//! Builds the membership status shown by the tools.
 
 use model::group::{ContactState, GroupStatus, LinkStatus, NodeStatus};
 use model::{Monotonic, NodeId};
@@ -7,7 +7,7 @@ use super::event::Warning;
 use super::group::Group;
 
 impl Group {
-    /// Returns the group as this node sees it.
+    /// Returns the membership status as seen by this node.
     pub fn status(&self, now: Monotonic) -> GroupStatus {
         let conf = &self.conf;
         let name = |node| conf.name_of(node);

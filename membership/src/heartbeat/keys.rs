@@ -1,4 +1,4 @@
-//! Reading authkey.
+//! Reads the cluster's authentication key (`authkey`).
 
 use std::fs;
 use std::io;
@@ -7,53 +7,47 @@ use std::path::{Path, PathBuf};
 
 use corosync_conf::Conf;
 
-/// The shortest key, as corosync has it.
+/// The minimum key length in bytes, the same as in corosync.
 const KEY_BYTES_MIN: usize = 128;
 
-/// Why there is no key.
+/// An error while reading the cluster key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    /// There is no such file.
+    /// The key file does not exist.
     #[error(
         "there is no {path}; copy it from another node of the cluster, or make one with \
          corosync-keygen and give every node the same"
     )]
-    Missing {
-        /// The file.
-        path: PathBuf,
-    },
-    /// It cannot be read.
+    Missing { path: PathBuf },
+    /// The key file cannot be read.
     #[error("cannot read {path}")]
     Unreadable {
-        /// The file.
         path: PathBuf,
-        /// What the system said.
         #[source]
         source: io::Error,
     },
-    /// Anybody may read it.
+    /// The key file is accessible to all users.
     #[error("{path} can be read by everybody (mode {mode:03o}); run 'chmod 400 {path}'")]
     Open {
-        /// The file.
         path: PathBuf,
-        /// Its permissions.
+        /// The file's permission bits.
         mode: u32,
     },
-    /// It is no key.
+    /// The key is too short.
     #[error(
         "{place} has {length} bytes, at least {KEY_BYTES_MIN} are needed; make a key with \
          corosync-keygen and give every node the same"
     )]
     TooShort {
-        /// Where it is.
+        /// The file or setting that holds the key.
         place: String,
-        /// Its length.
+        /// The key length in bytes.
         length: usize,
     },
 }
 
-/// Returns the cluster's key as corosync.conf names it: `keyfile`, else `key`, else the file that is
-/// there by default.
+/// Reads the cluster key from `totem.keyfile`, `totem.key` or the file `default`, in that order of
+/// precedence.
 pub fn cluster_key(conf: &Conf, default: &Path) -> Result<Vec<u8>, KeyError> {
     let path = match (&conf.totem.keyfile, &conf.totem.key) {
         (Some(path), _) => Path::new(path),
@@ -74,8 +68,10 @@ pub fn cluster_key(conf: &Conf, default: &Path) -> Result<Vec<u8>, KeyError> {
     checked(bytes, path.display().to_string())
 }
 
-/// Tells whether corosync.conf names another key than the one in `default`, which the first versions use whatever
-/// it names: such a node is not heard by theirs.
+/// Returns `true` if the file `default` holds a different key than `key`.
+///
+/// Early versions always use the default file, so they cannot communicate with a node that uses a
+/// different key.
 pub fn is_other_than_default(key: &[u8], default: &Path) -> bool {
     fs::read(default).is_ok_and(|there| there != key)
 }

@@ -1,8 +1,8 @@
-//! The heartbeat thread: the shell around the group.
+//! The heartbeat thread, which performs the I/O for the membership state machine.
 //!
-//! A thread of its own, with real-time scheduling where that is allowed, that touches nothing but
-//! UDP sockets and a clock: no disk, no log, no lock that anybody holds for long. What it learns it
-//! tells through a function given at the start, which must not block (a channel's `send`).
+//! The thread uses real-time scheduling if permitted. It uses only UDP sockets and a clock, and
+//! never waits for the disk, the logger or a long-held lock. It reports changes through a callback
+//! that must not block.
 
 mod keys;
 mod neighbors;
@@ -33,88 +33,80 @@ use crate::seal::AuthKey;
 use corosync_conf::Conf;
 use model::group::GroupStatus;
 
-/// How often names that had no address are tried again.
+/// The interval between attempts to resolve host names that failed to resolve.
 const RESOLVE_AGAIN: Duration = Duration::from_secs(10);
 
-/// What the thread is started with.
+/// The configuration of the heartbeat thread.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Who this node is.
+    /// The local node's identity.
     pub identity: Identity,
-    /// The checked corosync.conf.
+    /// The validated corosync.conf.
     pub conf: Conf,
     /// The cluster's key.
     pub key: AuthKey,
-    /// What this node is called where the file gives it no name.
+    /// The local node's name if corosync.conf gives it none.
     pub host_name: NodeName,
 }
 
-/// What the thread tells.
+/// A notification from the heartbeat thread.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Notice {
-    /// This view holds from now on; see [`crate::core::Effect::View`].
+    /// This view is now installed. See [`crate::core::Effect::View`].
     View(View),
-    /// A member's node daemon started again in the same boot, in time.
+    /// A member's node daemon restarted within the token timeout, without a reboot.
     MemberRestarted {
-        /// The member.
         node: NodeId,
-        /// Its new incarnation.
+        /// The new incarnation.
         incarnation: Incarnation,
     },
-    /// A node came or went, as seen from here.
-    Peer {
-        /// The node.
-        node: NodeId,
-        /// What happened to it.
-        change: PeerChange,
-    },
+    /// This node gained or lost contact with a peer.
+    Peer { node: NodeId, change: PeerChange },
     /// A link to a node went down or came back.
     LinkChange {
-        /// The node.
         node: NodeId,
-        /// The link.
         link: LinkId,
-        /// Whether heartbeats come in on it.
+        /// `true` if heartbeats arrive on the link.
         up: bool,
     },
-    /// This node must not judge its peers for a while; see [`crate::core::Effect::Listen`].
+    /// This node must not fence its peers or continue without them for a while. See
+    /// [`crate::core::Effect::Listen`].
     Listen {
-        /// The time in milliseconds.
+        /// The duration in milliseconds.
         ms: u64,
     },
-    /// Somebody should look at this.
+    /// A warning from the membership state machine.
     Warning(Warning),
-    /// Somebody should look at this: a link of this node, a name without an address.
+    /// A local problem, such as a link that cannot be opened or a name that does not resolve.
     Trouble(String),
-    /// The others know that this node leaves; the thread has ended.
+    /// This node has finished leaving the cluster, and the thread is exiting.
     Left,
 }
 
-/// Why the thread did not start.
+/// An error while starting the heartbeat thread.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The nodelist does not have this node.
+    /// This node is not in the nodelist.
     #[error(
         "node {node} is not in the nodelist of {file}; run 'pcs cluster sync' on a node that is, \
          or 'pcs cluster node add'"
     )]
     NotListed {
-        /// The number.
         node: NodeId,
-        /// The file.
+        /// The path of corosync.conf.
         file: String,
     },
     /// None of this node's links can be used.
     #[error(transparent)]
     Link(#[from] LinkError),
-    /// The system gave no thread or no pipe.
+    /// The thread or its wake-up socket could not be created.
     #[error("cannot start the heartbeat thread")]
     Thread(#[source] std::io::Error),
 }
 
 enum Command {
     Reload(Box<Conf>, Addresses, Option<AuthKey>),
-    /// For the configuration with this number.
+    /// Newly resolved addresses, tagged with the number of the configuration that they belong to.
     Resolved(u64, Addresses),
     Leave,
     WaitForAllSatisfied,
@@ -125,7 +117,8 @@ enum Command {
     Stop,
 }
 
-/// The running thread. Dropping it ends the thread without a leave: the others will miss it.
+/// A handle to the heartbeat thread. Dropping it stops the thread without a clean leave, so peers
+/// declare this node lost.
 #[derive(Debug)]
 pub struct Handle {
     commands: Sender<Command>,
@@ -136,21 +129,22 @@ pub struct Handle {
     conf: Mutex<Conf>,
 }
 
-/// What the thread and its owner both look at.
+/// The state shared between the heartbeat thread and its handle.
 #[derive(Debug)]
 struct Shared {
-    /// The host's uptime at the start.
+    /// The host's uptime when the thread was started.
     began: Duration,
-    /// When the controller's loop last went round, in milliseconds since `began`.
+    /// The time of the controller loop's last iteration, in milliseconds since `began`.
     alive_ms: AtomicU64,
-    /// Counts the configurations: addresses found for an older one are out of date.
+    /// The number of configuration reloads, used to discard addresses resolved for an older
+    /// configuration.
     configuration: AtomicU64,
     published: Mutex<Published>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Published {
-    /// When, in milliseconds since `began`.
+    /// The time of publication, in milliseconds since `Shared::began`.
     at_ms: u64,
     status: GroupStatus,
     addresses: Addresses,
@@ -171,8 +165,8 @@ impl Shared {
     }
 }
 
-/// Starts the heartbeats and returns once the thread runs. `tell` is called on the thread and must
-/// not block.
+/// Starts the heartbeat thread and waits until it is running. `notify` is called on that thread and
+/// must not block.
 pub fn spawn(
     config: Config,
     tell: impl FnMut(Notice) + Send + 'static,
@@ -218,8 +212,9 @@ pub fn spawn(
     };
     let handle =
         Handle { commands, wake, shared, thread: Some(thread), conf: Mutex::new(read.clone()) };
-    // The token depends on whether the thread gets real-time scheduling; nobody shall see a status
-    // without it. A thread that dies here is seen at its first missing notice.
+    // Wait for the first status, because the token timeout depends on whether the thread gets
+    // real-time scheduling. If the thread dies here, the caller detects that from the missing
+    // notices.
     is_ready.recv().ok();
     if has_unresolved {
         handle.keep_resolving(read, known);
@@ -228,17 +223,19 @@ pub fn spawn(
 }
 
 impl Handle {
-    /// Notes that the controller's loop goes round; without it for five seconds no heartbeat is
-    /// sent, since a node whose controller hangs must not hold its resources. Before the first note it has a
-    /// minute.
+    /// Records that the controller's loop is making progress.
+    ///
+    /// Heartbeats stop if this is not called for five seconds, because a node with a hung
+    /// controller must not keep its resources. The limit before the first call is one minute.
     pub fn alive(&self) {
         self.shared.alive_ms.store(self.shared.now_ms(), Ordering::Relaxed);
     }
 
-    /// Takes a changed corosync.conf, and a changed key where there is one; the key before stays
-    /// good for opening until [`Handle::drop_previous_key`]. `found` is what [`resolve`] says of the file; it
-    /// may have taken a while, so the caller does not do it where others wait. Returns where every node is
-    /// now: a name that was not found keeps its address.
+    /// Applies a new corosync.conf and, optionally, a new key. Returns the addresses of all nodes.
+    ///
+    /// `found` is the result of [`resolve`] for `conf`. Resolving can be slow, so the caller does
+    /// it beforehand. A name that failed to resolve keeps its previous address. The old key is
+    /// accepted until [`Handle::drop_previous_key`] is called.
     pub fn reload(
         &self,
         conf: Conf,
@@ -260,39 +257,39 @@ impl Handle {
         addresses
     }
 
-    /// Opens nothing any more that was sealed with the key before the current one.
+    /// Stops accepting packets sealed with the previous key.
     pub fn drop_previous_key(&self) {
         self.send(Command::DropPreviousKey);
     }
 
-    /// Leaves in order; [`Notice::Left`] comes when the others know, within half a second.
+    /// Starts a clean leave. [`Notice::Left`] follows within half a second.
     pub fn leave(&self) {
         self.send(Command::Leave);
     }
 
-    /// There is nobody to wait for, says the log or an operator.
+    /// Lifts `wait_for_all` on behalf of the replicated log or an operator.
     pub fn wait_for_all_satisfied(&self) {
         self.send(Command::WaitForAllSatisfied);
     }
 
-    /// Passes the tie breaker of a pair to this node, or takes it back.
+    /// Grants or revokes this node's tie breaker in a two-node cluster.
     pub fn holds_tie_breaker(&self, holds: bool) {
         self.send(Command::HoldsTieBreaker(holds));
     }
 
-    /// Sets the votes expected until the next change of corosync.conf.
+    /// Overrides the expected votes until corosync.conf next changes them.
     pub fn expected_votes(&self, votes: u32) {
         self.send(Command::ExpectedVotes(votes));
     }
 
-    /// Tells whether the configuration lets a side without quorum keep its resources: then nodes
-    /// that find each other again must not wait.
+    /// Sets whether a partition without quorum may keep running its resources. If so, partitions
+    /// merge without a readmission delay.
     pub fn serves_without_quorum(&self, serves: bool) {
         self.send(Command::ServesWithoutQuorum(serves));
     }
 
-    /// Returns the group as it was at the last beat or change, with the addresses that are in use
-    /// where corosync.conf has names.
+    /// Returns the most recently published membership status, with host names replaced by their
+    /// resolved addresses.
     pub fn snapshot(&self) -> GroupStatus {
         let published = self.shared.published.lock().unwrap_or_else(PoisonError::into_inner);
         let mut status = published.status.clone();
@@ -307,7 +304,7 @@ impl Handle {
         status
     }
 
-    /// Returns how long the members of the view that holds have been silent.
+    /// Returns how long the members of the current view have been silent.
     pub fn silence(&self) -> Option<Silence> {
         let published = self.shared.published.lock().unwrap_or_else(PoisonError::into_inner);
         let age_ms = self.shared.now_ms().saturating_sub(published.at_ms);
@@ -320,7 +317,7 @@ impl Handle {
         published.status.token_ms
     }
 
-    /// Returns a node's addresses, those of live links first.
+    /// Returns a node's addresses, with working links first.
     pub fn addresses(&self, node: NodeId) -> Vec<SocketAddr> {
         let published = self.shared.published.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(known) = published.addresses.get(&node) else { return Vec::new() };
@@ -337,21 +334,21 @@ impl Handle {
     /// Waits until the thread has ended after a leave.
     pub fn join(mut self) {
         if let Some(thread) = self.thread.take() {
-            // A panic there was told by the thread itself.
+            // A panic has already been reported by the thread itself.
             drop(thread.join());
         }
     }
 
     fn send(&self, command: Command) {
-        // A thread that has ended needs no commands.
+        // If the thread has exited, the command is irrelevant.
         if self.commands.send(command).is_ok() {
-            // A full pipe wakes the thread as well.
+            // If the socket buffer is full, a wake-up is already pending.
             drop((&self.wake).write(&[0]));
         }
     }
 
-    /// Tries names that were not found again until all are, on a thread of its own since a resolver may
-    /// hang. It ends with its configuration.
+    /// Retries unresolved names until all resolve or the configuration changes. Uses a separate
+    /// thread because the resolver may hang.
     fn keep_resolving(&self, conf: Conf, mut known: Addresses) {
         let (commands, shared) = (self.commands.clone(), Arc::clone(&self.shared));
         let Ok(wake) = self.wake.try_clone() else { return };
@@ -373,7 +370,7 @@ impl Handle {
                 }
             }
         };
-        // Without a thread the names are tried at the next reload.
+        // If the thread cannot be spawned, the names are retried at the next reload.
         drop(std::thread::Builder::new().name("resolver".into()).spawn(resolver));
     }
 }

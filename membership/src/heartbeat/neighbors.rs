@@ -1,9 +1,9 @@
-//! Finds peers again as soon as a cable is back.
+//! Restores contact with peers as soon as a network cable is reconnected.
 //!
-//! The kernel asks the network for the hardware address of a peer. Where it asks while the cable is
-//! away, it repeats the question a second later, which is as long as a token: a cable that is away for
-//! 200 ms would cost the node its membership. So its unanswered questions are withdrawn when the cable
-//! is back, and the next heartbeat asks again.
+//! If an ARP or NDP request is lost while the cable is out, the kernel retries only after a second,
+//! which can be a whole token timeout. An outage of 200 ms could then cost the node its membership.
+//! So when the carrier returns, this module deletes unresolved neighbor entries, and the next
+//! heartbeat triggers a new request.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -18,14 +18,14 @@ use netlink_packet_route::neighbour::{
     NeighbourAddress, NeighbourAttribute, NeighbourMessage, NeighbourState,
 };
 
-/// The kernel's group of messages about interfaces (`RTMGRP_LINK`).
+/// The netlink multicast group for interface changes (`RTMGRP_LINK`).
 const LINK_GROUP: u32 = 1;
 
-/// Hears from the kernel which interfaces have a carrier.
+/// A netlink listener for carrier changes of network interfaces.
 #[derive(Debug)]
 pub(super) struct Neighbors {
     socket: Socket,
-    /// Whether an interface had a carrier when the kernel last spoke of it.
+    /// The last reported carrier state of each interface, by interface index.
     carriers: BTreeMap<u32, bool>,
     buffer: Vec<u8>,
 }
@@ -40,13 +40,14 @@ impl Neighbors {
         self.socket.as_fd()
     }
 
-    /// Reads what the kernel said, and has it ask anew for the peers where a carrier is back.
+    /// Processes pending netlink messages. If a carrier has returned, deletes the unresolved
+    /// neighbor entries of `peers`.
     pub(super) fn refresh(&mut self, peers: impl Iterator<Item = IpAddr> + Clone) {
         let mut buffer = std::mem::take(&mut self.buffer);
         while let Ok(datagram @ [_, ..]) = self.socket.receive(&mut buffer) {
             for answer in self.answers(datagram, peers.clone()) {
                 let lists = matches!(answer, RouteNetlinkMessage::GetNeighbour(_));
-                // a question that the kernel does not take leaves things as they are
+                // A failed request is harmless, because the neighbor table stays unchanged.
                 let _sent = self
                     .socket
                     .send::<RouteNetlinkMessage>(answer, if lists { NLM_F_DUMP } else { 0 });
@@ -55,8 +56,10 @@ impl Neighbors {
         self.buffer = buffer;
     }
 
-    /// Returns what the kernel is told next: where a carrier is back, it is asked for its neighbors, and
-    /// its unanswered questions for peers are withdrawn. Entries that somebody has set by hand stay.
+    /// Returns the netlink requests to send in response to a datagram.
+    ///
+    /// A returning carrier triggers a dump of the neighbor table. Each incomplete or failed entry
+    /// for a peer triggers a deletion. Static entries are left alone.
     fn answers(
         &mut self,
         datagram: &[u8],

@@ -1,21 +1,22 @@
-//! How long a token must be for the heartbeats of this host to arrive within it.
+//! Chooses the default token timeout based on how reliably this host can schedule heartbeats.
 
 use std::fs;
 
-/// The token where heartbeats are on time: ten beats, and over a hundred times the worst lateness
-/// measured with real-time scheduling under load.
+/// The default token timeout on bare metal with real-time scheduling.
+///
+/// It spans ten heartbeats, and is over a hundred times the worst delay measured under load.
 pub const TOKEN_MS_REAL_TIME: u64 = 1_000;
 
-/// The token where they may be late: without real-time scheduling a loaded host is easily a second
-/// late, and a hypervisor may stop all of it for as long.
+/// The default token timeout in a virtual machine or without real-time scheduling. High load or a
+/// hypervisor can then delay heartbeats by a second.
 pub const TOKEN_MS_ELSE: u64 = 3_000;
 
-/// Returns the token for a corosync.conf that names none.
+/// Returns the token timeout to use if corosync.conf sets none.
 pub fn default_token_ms(real_time: bool, hypervisor: bool) -> u64 {
     if real_time && !hypervisor { TOKEN_MS_REAL_TIME } else { TOKEN_MS_ELSE }
 }
 
-/// Tells whether this machine knows to be a virtual one.
+/// Returns `true` if this host appears to be a virtual machine.
 pub fn sees_hypervisor() -> bool {
     let processor = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let flag = |line: &str| {

@@ -1,24 +1,26 @@
-//! How long the other members have been silent: whether a view still holds.
+//! Measures how long the other members have been silent, which shows whether the current view is
+//! still valid.
 
 use model::group::{ContactState, GroupStatus};
 
-/// How long members of a view have been silent, in milliseconds. One that does not hear this node counts as
-/// never heard.
+/// The time since the last heartbeats from a view's members, in milliseconds. A member without
+/// two-way contact counts as silent forever.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Silence {
     /// The number of the view.
     pub view: u64,
-    /// The silence after which a peer counts as lost now.
+    /// The current token timeout.
     pub token_ms: u64,
-    /// All members have been heard within this time.
+    /// The longest silence of any member.
     pub all_ms: u64,
-    /// So many have been heard within this time that no others are a quorum: with this node they have more
-    /// than half of all votes, or are all members.
+    /// The shortest period in which heartbeats arrived from a majority of votes, counting this
+    /// node. Equal to `all_ms` if the view has no majority.
     pub majority_ms: u64,
 }
 
 impl Silence {
-    /// Reads a status that is `age_ms` old; none before the first view.
+    /// Computes the silence from a status that is `age_ms` old. Returns `None` before the first
+    /// view.
     pub fn of(status: &GroupStatus, age_ms: u64) -> Option<Self> {
         let mut heard: Vec<(u64, u32)> = status
             .members()
@@ -54,7 +56,8 @@ mod tests {
 
     use super::Silence;
 
-    /// Node 1 of a view in which the others have been silent for so long, in a cluster of `nodes`.
+    /// Returns `(all_ms, majority_ms)` for node 1 in a cluster of `nodes`, given the contact state
+    /// and silence of the other members.
     fn silence(nodes: u32, others: &[(ContactState, u64)]) -> (u64, u64) {
         let node = |id: u32| {
             let other = (id > 1).then(|| others.get(id as usize - 2)).flatten();

@@ -1,4 +1,4 @@
-//! A UDP socket for each link, and where the peers are on it.
+//! Opens a UDP socket for each link and resolves the addresses of all nodes.
 
 use model::group::LinkId;
 use std::collections::BTreeMap;
@@ -10,83 +10,72 @@ use socket2::{Domain, Protocol, Socket, Type};
 
 use corosync_conf::{Conf, IpVersion, NodeEntry};
 
-/// Why the heartbeats cannot be sent or heard.
+/// An error that makes a heartbeat link unusable.
 #[derive(Debug, thiserror::Error)]
 pub enum LinkError {
-    /// Another program has the port.
+    /// The port is in use by another program.
     #[error(
         "UDP port {port} on {address} (ring{link}_addr of {node}, {place}) is in use; stop the \
          program that has it (a running corosync? see 'ss -lunp sport = {port}') or set another \
          mcastport in every node's corosync.conf"
     )]
     PortInUse {
-        /// The port.
         port: u16,
-        /// The address.
         address: IpAddr,
-        /// The link.
         link: LinkId,
-        /// This node.
+        /// The local node's name.
         node: String,
-        /// File and line.
+        /// The node's position in corosync.conf, as `FILE:LINE`.
         place: String,
     },
-    /// No interface has the address.
+    /// No local interface has the address.
     #[error(
         "no interface of this machine has the address {address} (ring{link}_addr of {node}, \
          {place}); bring the interface up, or correct the address with 'pcs cluster link update'"
     )]
     NoSuchAddress {
-        /// The address.
         address: IpAddr,
-        /// The link.
         link: LinkId,
-        /// This node.
+        /// The local node's name.
         node: String,
-        /// File and line.
+        /// The node's position in corosync.conf, as `FILE:LINE`.
         place: String,
     },
-    /// A name that means no address.
+    /// A host name does not resolve.
     #[error(
         "ring{link}_addr of {node} ({place}) is '{name}', which has no address; add it to \
          /etc/hosts or write the address instead"
     )]
     Unresolved {
-        /// The name.
         name: String,
-        /// The link.
         link: LinkId,
-        /// The node.
         node: String,
-        /// File and line.
+        /// The node's position in corosync.conf, as `FILE:LINE`.
         place: String,
-        /// What the resolver said, where it said something.
+        /// The resolver's error, if it returned one.
         #[source]
         source: Option<io::Error>,
     },
-    /// Anything else the system refuses.
+    /// Any other error while opening the socket.
     #[error("cannot open UDP port {port} on {address} (ring{link}_addr of {node}, {place})")]
     Socket {
-        /// The port.
         port: u16,
-        /// The address.
         address: IpAddr,
-        /// The link.
         link: LinkId,
-        /// This node.
+        /// The local node's name.
         node: String,
-        /// File and line.
+        /// The node's position in corosync.conf, as `FILE:LINE`.
         place: String,
-        /// What the system said.
         #[source]
         source: io::Error,
     },
 }
 
-/// Where every node is on every link, as far as names could be resolved.
+/// The resolved address of each node on each link.
 pub type Addresses = BTreeMap<NodeId, BTreeMap<LinkId, SocketAddr>>;
 
-/// Resolves every address of the nodelist; names that fail come back as errors beside.
+/// Resolves all addresses in the nodelist. Also returns an error for each name that fails to
+/// resolve.
 pub fn resolve(conf: &Conf) -> (Addresses, Vec<LinkError>) {
     let mut addresses = Addresses::new();
     let mut failed = Vec::new();
@@ -115,8 +104,11 @@ pub fn resolve(conf: &Conf) -> (Addresses, Vec<LinkError>) {
     (addresses, failed)
 }
 
-/// Adds the addresses that are known for names that were not found now: a name server that does not answer
-/// moves nobody. `before` is the file for which they are known; another name may mean another address.
+/// Fills in previously known addresses for names that failed to resolve, so that a DNS outage does
+/// not disconnect any node.
+///
+/// `known` holds the addresses resolved for the configuration `before`. An address is reused only
+/// if its name is unchanged.
 pub(super) fn keep_known(found: &mut Addresses, conf: &Conf, before: &Conf, known: &Addresses) {
     for node in conf.nodes.values() {
         let names = before.nodes.get(&node.id).map(|node| &node.addresses);
@@ -132,7 +124,8 @@ pub(super) fn keep_known(found: &mut Addresses, conf: &Conf, before: &Conf, know
     }
 }
 
-/// Picks the address of the family corosync.conf wants; a literal address is what it is.
+/// Picks an address of the IP version that corosync.conf requests. A single result, such as a
+/// literal address, is always accepted.
 fn pick(found: impl Iterator<Item = SocketAddr>, wanted: IpVersion) -> Option<SocketAddr> {
     let all: Vec<SocketAddr> = found.collect();
     let first = |v4: bool| all.iter().find(|address| address.is_ipv4() == v4).copied();
@@ -170,7 +163,7 @@ pub(super) fn open(
 }
 
 fn bind(local: SocketAddr) -> io::Result<UdpSocket> {
-    /// DSCP CS6, network control: switches that look at it send heartbeats first.
+    /// The TOS byte for DSCP CS6 (network control), which switches with QoS prioritize.
     const NETWORK_CONTROL: u32 = 0xc0;
     let socket = Socket::new(Domain::for_address(local), Type::DGRAM, Some(Protocol::UDP))?;
     let marked = if local.is_ipv4() {
@@ -179,7 +172,7 @@ fn bind(local: SocketAddr) -> io::Result<UdpSocket> {
         socket.set_only_v6(true)?;
         socket.set_tclass_v6(NETWORK_CONTROL)
     };
-    // A mark is a wish; networks that refuse it carry heartbeats all the same.
+    // The DSCP mark is optional, so heartbeats are sent even if setting it fails.
     drop(marked);
     socket.set_nonblocking(true)?;
     socket.bind(&local.into())?;
@@ -190,7 +183,7 @@ fn bind(local: SocketAddr) -> io::Result<UdpSocket> {
 mod tests {
     use super::*;
 
-    /// A port for each process, below those that the kernel gives to whoever asks for any.
+    /// Returns a port derived from the PID, below the ephemeral port range.
     fn port() -> u16 {
         19_000 + u16::try_from(std::process::id() % 900).unwrap()
     }

@@ -1,4 +1,4 @@
-//! Real threads on the loopback: they find each other, miss each other, leave in order.
+//! Tests of real heartbeat threads on the loopback interface: discovery, loss and clean leave.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,8 +11,8 @@ use super::*;
 use crate::core::STUCK_MS;
 use model::group::ContactState;
 
-/// Returns a port for each test of each process, so that they can run side by side; below those
-/// that the kernel gives to whoever asks for any.
+/// Returns a port derived from the PID and the test number, so that tests can run in parallel. The
+/// port is below the ephemeral range.
 fn port(test: u16) -> u16 {
     let process = u16::try_from(std::process::id() % 900).unwrap();
     20_000 + 14 * process + 2 * test
@@ -42,7 +42,7 @@ fn conf(nodes: u32, port: u16, token: u64) -> Conf {
 struct Node {
     handle: Arc<Handle>,
     notices: Receiver<Notice>,
-    /// Its controller hangs.
+    /// Set to `true` to make the simulated controller hang.
     hangs: Arc<AtomicBool>,
 }
 
@@ -65,7 +65,7 @@ fn start_with(conf: &Conf, id: u32, life: u64, key: u8, hangs: bool) -> Node {
     // A controller that hangs in its first millisecond counts as still starting, and gets a minute.
     let mut rounds_before_hang: u32 = if hangs { 0 } else { 2 };
     let hangs = Arc::new(AtomicBool::new(hangs));
-    // its controller, which goes round however long the test looks elsewhere
+    // Simulate a controller loop that keeps running independently of the test.
     let (controlled, hung) = (Arc::downgrade(&handle), Arc::clone(&hangs));
     std::thread::spawn(move || {
         let (_never, pause) = channel::<()>();
@@ -81,7 +81,7 @@ fn start_with(conf: &Conf, id: u32, life: u64, key: u8, hangs: bool) -> Node {
     Node { handle, notices, hangs }
 }
 
-/// How long whatever must happen may take on a machine that is busy with something else.
+/// The timeout for all waits, long enough for a heavily loaded machine.
 const PATIENCE: Duration = Duration::from_secs(120);
 const PAUSE: Duration = Duration::from_millis(50);
 
@@ -234,7 +234,7 @@ fn a_second_link_that_has_no_interface_is_told_and_the_first_carries_on() {
         }
     };
     shows_it(true);
-    // the link is taken out again
+    // Remove the link from the configuration again.
     let mut document = conf.document;
     for node in document.section_mut("nodelist").sections_mut("node") {
         node.remove("ring1_addr");

@@ -25,27 +25,30 @@ use crate::core::{Effect, Event, Group, GroupConf, Identity, STUCK_MS, Unreadabl
 use crate::seal::{AuthKey, Cipher, Keyring, Opener, Refused, SEAL_BYTES, Sealer};
 use corosync_conf::Conf;
 
-/// Two looks at the clock while running are microseconds apart; more than this is a pause.
+/// The gap between two clock reads that counts as a pause. While the thread runs, reads are
+/// normally microseconds apart.
 const STANDSTILL_MS: u64 = 20;
 
-/// A controller that has not begun reads its log, which takes long on a slow disk or a busy machine. Its node would
-/// otherwise be fenced, and be as late after the next boot.
+/// The time allowed before the controller's first sign of progress.
+///
+/// At startup, the controller reads the replicated log, which is slow on a busy machine. With a
+/// shorter limit, the node could be fenced after every boot.
 const BEGINNING_MS: u64 = 60_000;
 
-/// A link that could not be opened is tried again this often.
+/// The interval between attempts to open a link.
 const REOPEN_MS: u64 = 2_000;
 
-/// Packets taken from one socket before the clock is looked at again: two seconds' worth of 16
-/// peers.
+/// The maximum number of packets read from one socket per loop iteration. This is about two seconds
+/// of traffic from 16 peers.
 const PACKETS_A_TURN: usize = 512;
 
-/// Larger than any packet of ours; what is longer is not ours.
+/// The size of the receive buffer, larger than any valid packet.
 const PACKET_BYTES_MAX: usize = 2_048;
 
 /// The sockets of this node's links.
 pub(super) struct Links {
     links: BTreeMap<LinkId, Link>,
-    /// What did not work, to be told once the thread runs.
+    /// The errors from opening links and resolving names, reported once the thread runs.
     troubles: Vec<String>,
     unresolved: bool,
 }
@@ -53,13 +56,13 @@ pub(super) struct Links {
 struct Link {
     local: SocketAddr,
     socket: Option<UdpSocket>,
-    /// Why there is no socket.
+    /// The error from the last attempt to open the socket.
     trouble: Option<String>,
     tried_at: Monotonic,
 }
 
 impl Links {
-    /// Opens what can be opened; it is an error only when that is nothing.
+    /// Opens as many links as possible. Returns an error only if no link can be opened.
     pub(super) fn open(
         conf: &Conf,
         me: NodeId,
@@ -96,7 +99,7 @@ impl Links {
     }
 }
 
-/// What the thread begins with.
+/// The initial state passed to the heartbeat thread.
 pub(super) struct Start {
     pub(super) identity: Identity,
     pub(super) conf: Conf,
@@ -106,19 +109,19 @@ pub(super) struct Start {
     pub(super) links: Links,
     pub(super) shared: Arc<Shared>,
     pub(super) woken: UnixStream,
-    /// Told once the first status is published.
+    /// A channel that is signaled once the first status is published.
     pub(super) ready: Sender<()>,
 }
 
 struct Thread<Tell> {
     identity: Identity,
     host_name: NodeName,
-    /// Where the packet came from that is looked at.
+    /// The source address of the packet being processed.
     sender: Option<SocketAddr>,
     conf: Conf,
     addresses: Addresses,
     links: BTreeMap<LinkId, Link>,
-    /// None where the kernel does not speak of its interfaces.
+    /// The carrier watcher, or `None` if the netlink socket could not be opened.
     neighbors: Option<Neighbors>,
     keyring: Keyring,
     sealer: Sealer,
@@ -127,12 +130,13 @@ struct Thread<Tell> {
     shared: Arc<Shared>,
     real_time: bool,
     stuck: bool,
-    /// Own lateness since the controller was last seen alive, which is not its fault.
+    /// The time that this thread was paused since the controller last made progress. It extends the
+    /// controller's timeout.
     stuck_grace_ms: u64,
     alive_ms: u64,
-    /// How long the controller may be silent.
+    /// The time without progress after which the controller counts as hung.
     patience_ms: u64,
-    /// When this thread last looked at the clock while running.
+    /// The time at which this thread last read the clock.
     seen_at: Monotonic,
     left: bool,
     stop: bool,
@@ -142,7 +146,7 @@ struct Thread<Tell> {
     buffer: Vec<u8>,
 }
 
-/// Runs until the node has left or its owner is gone.
+/// Runs the heartbeat loop until the node has left the cluster or the handle is dropped.
 pub(super) fn run(start: Start, inbox: &Inbox, tell: impl FnMut(Notice)) {
     let real_time = on_time::make_real_time();
     on_time::lock_memory();
@@ -189,16 +193,18 @@ pub(super) fn run(start: Start, inbox: &Inbox, tell: impl FnMut(Notice)) {
     for trouble in troubles {
         (thread.tell)(Notice::Trouble(trouble));
     }
-    // The controller has its time from here on, not from when the names were looked up.
+    // Start the controller's timeout now, so that name resolution does not count against it.
     thread.shared.alive_ms.fetch_max(now.0, Ordering::Relaxed);
     thread.happen(Event::Tick { late_ms: 0 });
     while !thread.left && !thread.stop {
-        // Counted from the last event, so that a pause since then shows as lateness.
+        // Compute the deadline from the last event, so that any pause since then shows up as
+        // lateness.
         let due = thread.group.wake_at(thread.seen_at);
         thread.wait(due, &woken);
         thread.seen_at = thread.now();
         let late_ms = thread.seen_at.since(due);
-        // The group must learn of the lateness before any other event, or it blames its peers.
+        // Report the lateness before any other event, or the state machine would declare its peers
+        // lost.
         thread.happen(Event::Tick { late_ms });
         thread.refresh_neighbors();
         thread.watch_controller();
@@ -215,7 +221,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         Monotonic(self.shared.now_ms())
     }
 
-    /// Sleeps until something comes in or `due` is there.
+    /// Sleeps until a packet or command arrives, or until `due`.
     fn wait(&self, due: Monotonic, woken: &UnixStream) {
         let elapsed = self.shared.elapsed();
         let left = Duration::from_millis(due.0).saturating_sub(elapsed);
@@ -230,7 +236,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
 
     fn happen(&mut self, event: Event) {
         let now = self.now();
-        // The host may stand still at any moment, not only while this thread sleeps.
+        // The host can be paused at any moment, not only while this thread sleeps.
         let late_ms = now.since(self.seen_at);
         self.seen_at = now;
         let late_ms = if late_ms >= STANDSTILL_MS { late_ms } else { 0 };
@@ -271,7 +277,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                     Notice::Left
                 }
             };
-            // Whoever hears of it and asks shall find it in the status.
+            // Publish first, so that the receiver of the notice sees an up-to-date status.
             self.publish(now);
             (self.tell)(notice);
         }
@@ -280,7 +286,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         }
     }
 
-    /// Publishes the status, unless somebody is reading it just now: the next beat comes soon.
+    /// Publishes the status. Skips the update if a reader holds the lock, because the next
+    /// heartbeat publishes again.
     fn publish(&self, now: Monotonic) {
         if let Ok(mut published) = self.shared.published.try_lock() {
             published.at_ms = now.0;
@@ -306,7 +313,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         heartbeat.encode(&mut self.payload);
         let packet = self.sealer.seal(link, &self.payload);
         for address in to {
-            // A packet that cannot be sent is a packet lost: the other end will say so.
+            // Treat a send error like packet loss, which the peer detects.
             drop(socket.send_to(&packet, address));
         }
     }
@@ -318,7 +325,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         }
     }
 
-    /// Takes what came in on every link.
+    /// Receives and processes the pending packets on all links.
     fn listen(&mut self) {
         let links: Vec<LinkId> = self.links.keys().copied().collect();
         for link in links {
@@ -333,7 +340,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                         self.open(link, &mut buffer[..bytes], from)
                     }
                     Some(Err(error)) if error.kind() == io::ErrorKind::Interrupted => None,
-                    // Nothing more, or no socket; a dead interface comes back by itself.
+                    // There are no more packets, or no socket. Other errors clear when the
+                    // interface comes back.
                     Some(Err(_)) | None => {
                         self.buffer = buffer;
                         break;
@@ -360,7 +368,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             }
             Err(Refused::Foreign | Refused::Repeated) => None,
             Err(Refused::Unreadable { claims, why }) => {
-                // Another cluster may use the same numbers; a node of ours has its own address.
+                // Another cluster may use the same node IDs, so check the source address too.
                 let known = self.addresses.get(&claims).into_iter().flat_map(BTreeMap::values);
                 let is_ours = known.map(SocketAddr::ip).any(|address| address == from.ip());
                 (is_ours || why != Unreadable::OtherCluster).then(|| Event::Unreadable {
@@ -439,7 +447,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         self.happen(Event::ConfChanged(Box::new(group_conf)));
     }
 
-    /// Takes changed addresses: peers are sent to where they are now, own links are opened anew.
+    /// Applies new addresses. Local links whose address changed are closed, to be reopened later.
     fn move_to(&mut self, mut addresses: Addresses) {
         let me = self.identity.node;
         if let (false, Some(own)) = (addresses.contains_key(&me), self.addresses.remove(&me)) {

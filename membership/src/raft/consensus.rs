@@ -1,6 +1,7 @@
-//! The log's core: state, events, and what is asked of it. Its chapters are `pump` (what raft has
-//! ready), `peers` (sessions and lineages), `election` (who leads), `voters` (who takes part) and
-//! `snapshots` (compaction of the log).
+//! The state machine of the replicated log: its state, event dispatch and queries.
+//!
+//! The rest of its implementation is in `pump` (raft's output), `peers` (sessions and lineages),
+//! `election` (leadership), `voters` (membership changes) and `snapshots` (compaction).
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -18,62 +19,66 @@ use super::peers::Replica;
 use super::record::{Ancestor, Base, Context, OwnState, Voters};
 use super::recovery::Attempt;
 
-/// Raft's time unit.
+/// The length of one raft tick in milliseconds.
 pub const TICK_MS: u64 = 20;
-/// The largest entry: a whole document may be one.
+/// The maximum size of an entry. An entry may hold a whole CIB.
 pub const ENTRY_BYTES_MAX: usize = 64 << 20;
 
-/// Steps of raft's clock that are made up for after a pause; the rest of the pause never was, so
-/// that a process that was held up accuses nobody before it has read its messages.
+/// The maximum number of ticks replayed after a pause.
+///
+/// The rest of the pause is ignored, so that a delayed process reads its pending messages before it
+/// times out any peer.
 const CATCH_UP_TICKS: u64 = 5;
-/// Ticks between a leader's heartbeats.
+/// The interval between a leader's heartbeats, in ticks.
 const HEARTBEAT_TICKS: usize = 5;
-/// Bytes of entries in one message; one entry always goes, however large.
+/// The maximum size of the entries in one message. A single larger entry is still sent.
 const MESSAGE_BYTES_MAX: u64 = 1 << 20;
-/// Appends under way to one follower.
+/// The maximum number of unacknowledged append messages per follower.
 const INFLIGHT_MESSAGES_MAX: usize = 64;
-/// Bytes of entries that are not committed yet; a stuck quorum makes proposals `Busy` beyond it.
-/// Two documents of the largest size have room.
+/// The maximum total size of uncommitted entries, enough for two CIBs of maximum size. Further
+/// proposals are rejected as `Busy`.
 const UNCOMMITTED_BYTES_MAX: u64 = 48 << 20;
-/// Bytes of committed entries told at once.
+/// The maximum total size of the committed entries that raft returns at once.
 const COMMITTED_BYTES_MAX: u64 = 16 << 20;
-/// Rounds of duties in one event: each one that changes something calls for another look. Far
-/// fewer are needed; more would be a circle.
+/// A safety limit on the iterations of `advance` per event. Far fewer are needed unless there is an
+/// endless loop.
 const ROUNDS_MAX: usize = 16;
 
-/// Which part this node takes in the log.
+/// This node's role in the replicated log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// Never was in a cluster: waits for the whole nodelist, or for a cluster to be taken into.
+    /// The node has no log. It waits for the whole nodelist to create one, or for an existing
+    /// cluster to admit it.
     Empty,
-    /// Waits for a leader to take it in and send the state.
+    /// The node waits for a leader to admit it and send a snapshot.
     Blank,
-    /// Receives the log.
+    /// The node receives the log but does not vote.
     Learner,
-    /// Votes.
+    /// The node receives the log and votes.
     Voter,
-    /// Has the log, but is not in its configuration.
+    /// The node has a copy of the log but is neither a voter nor a learner.
     Outsider,
-    /// Its part has ended until the node daemon starts anew.
+    /// The node has stopped participating until the node daemon restarts.
     Stopped,
 }
 
-/// Why nothing can be committed here, for status.
+/// The reason that this node cannot commit entries, shown in the cluster status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Obstacle {
-    /// No log yet, and these nodes are not here (or not empty) for a birth.
+    /// The log has not been created yet, because the nodes in `waiting_for` are absent or not
+    /// empty.
     Unborn { waiting_for: BTreeSet<NodeId> },
-    /// Waits to be taken in by a leader.
+    /// This node waits for a leader to admit it.
     NotTakenIn,
-    /// Fewer than a quorum of the voters are here with their part of the log.
+    /// Fewer than a majority of the voters are present with their copy of the log.
     VotersMissing { voters: usize, missing: BTreeSet<NodeId> },
-    /// An election is under way.
+    /// An election is in progress.
     NoLeader,
-    /// This node's part in the log has ended.
+    /// This node has stopped participating in the log.
     Stopped { reason: String },
 }
 
-/// A durable replacement of the whole log that is being written.
+/// A replacement of the whole log that is being written to disk.
 #[derive(Debug)]
 pub(super) struct Replacing {
     pub(super) seq: u64,
@@ -89,46 +94,49 @@ pub(super) enum Replacement {
     Emptied,
 }
 
-/// What waits for a batch to be on disk.
+/// A batch that is being written to disk, with the messages that must wait for it.
 #[derive(Debug)]
 pub(super) struct InFlight {
     pub(super) seq: u64,
-    /// Raft's number of the last `Ready` in it.
+    /// The number of the last raft `Ready` that the batch covers.
     pub(super) number: u64,
     pub(super) messages: Vec<eraftpb::Message>,
     pub(super) since: Monotonic,
 }
 
-/// A request to give leadership away.
+/// A pending request to transfer leadership.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Handover {
     pub(super) id: RequestId,
-    /// The leader leaves the cluster; the new leader is to be asked again.
+    /// `true` if the leader is leaving the cluster. The caller must then repeat its request on the
+    /// new leader.
     pub(super) leaving: bool,
     pub(super) since: Monotonic,
 }
 
-/// The state a snapshot that was asked for belongs to.
+/// The internal state captured when a snapshot is requested from the caller.
 #[derive(Clone, Debug)]
 pub(super) struct Mark {
-    /// The last entry told to the caller.
+    /// The index of the last entry delivered to the caller.
     pub(super) told: u64,
     pub(super) applied: u64,
     pub(super) own: OwnState,
     pub(super) voters: Voters,
 }
 
-/// The log's core. See the module's documentation for how it is driven.
+/// The state machine of the replicated log. It performs no I/O: the caller passes in events and
+/// executes the returned effects.
 pub struct Consensus {
     pub(super) config: Config,
     pub(super) logger: slog::Logger,
-    /// Absent while this store is empty, while it is being replaced, and after a failure.
+    /// The raft instance. `None` while the store is empty or being replaced, and after a failure.
     pub(super) raw: Option<RawNode<MemoryLog>>,
     pub(super) replacing: Option<Replacing>,
     pub(super) stopped: Option<String>,
-    /// Who voted when it ended.
+    /// The voters at the time this node stopped participating.
     last_voters: Voters,
-    /// The term it was in by then: what this node decides later, for itself, is newer than that.
+    /// The term at the time this node stopped participating. Later local decisions must rank above
+    /// it.
     last_term: Term,
 
     pub(super) own: OwnState,
@@ -149,17 +157,19 @@ pub struct Consensus {
 
     pub(super) seq: u64,
     pub(super) in_flight: VecDeque<InFlight>,
-    /// Until when the disk may be busy with a large document: it is not judged meanwhile.
+    /// The time until which the disk may be busy with a large write. Slow-disk detection is
+    /// suspended until then.
     pub(super) disk_busy_until: Monotonic,
-    /// The time of the last heartbeat response that was sent ahead of the disk.
+    /// The time of the last heartbeat response that was sent without waiting for the disk.
     pub(super) responded_while_busy: Monotonic,
-    /// A word to campaign at once, which waits for the disk: raft must not come to lead with entries
-    /// that are not on it, as a sole voter would.
+    /// A `MsgTimeoutNow` that is deferred until pending writes finish. Otherwise a sole voter could
+    /// become leader with entries that are not on disk.
     pub(super) urged: Option<eraftpb::Message>,
-    /// Snapshot messages raft wants to send to peers it cannot reach.
+    /// The recipients of raft messages that could not be sent, each with `true` if the message was
+    /// a snapshot.
     pub(super) undelivered: Vec<(NodeId, bool)>,
     pub(super) snapshots_sent: BTreeMap<NodeId, Monotonic>,
-    /// When each peer's loop was heard last.
+    /// The time of the last raft message from each peer.
     pub(super) heard: BTreeMap<NodeId, Monotonic>,
     pub(super) mark: Option<Mark>,
 
@@ -168,25 +178,27 @@ pub struct Consensus {
     pub(super) handovers: Vec<Handover>,
     pub(super) confirmations: BTreeMap<u64, Option<RequestId>>,
     pub(super) confirmation: u64,
-    /// This node was late while it led, and no quorum has been asked since.
+    /// `true` if this node was paused while it was leader, and a quorum has not confirmed its
+    /// leadership since.
     pub(super) unconfirmed: bool,
 
-    /// An attempt to go on without voters that are lost for ever.
+    /// The running attempt to continue without permanently lost voters, if any.
     pub(super) recovery: Option<Attempt>,
     pub(super) recoveries: u64,
 
     pub(super) leadership: Leadership,
     pub(super) campaign_at: Option<Monotonic>,
     pub(super) attempts: u32,
-    /// The leader is known to be lost: no need to wait for it.
+    /// `true` if the leader is known to be lost, so an election can start without waiting for it.
     pub(super) leader_lost: bool,
-    /// Raft was a candidate at the last look.
+    /// `true` if this node was a candidate at the previous check.
     pub(super) candidate: bool,
     /// The term in which the licence marker was last proposed.
     pub(super) marker_proposed: u64,
-    /// Nodes that left in order and are still here: in which incarnation, and since when.
+    /// The nodes that left cleanly but are still present, each with its incarnation and the time it
+    /// was first noticed.
     pub(super) lingering: BTreeMap<NodeId, (u64, Monotonic)>,
-    /// The disk is too slow to lead until then.
+    /// The time until which the disk counts as too slow for this node to lead.
     pub(super) slow_until: Monotonic,
     pub(super) slow_told: bool,
 }
@@ -206,7 +218,8 @@ impl std::fmt::Debug for Consensus {
 }
 
 impl Consensus {
-    /// Starts a core from what its store holds (`None` = an empty store).
+    /// Creates the state machine from the store's contents. `state` is `None` if the store is
+    /// empty.
     pub fn open(
         config: Config,
         state: Option<Base>,
@@ -296,7 +309,7 @@ impl Consensus {
         self.start_raft(log, out);
     }
 
-    /// Advances the core by one event and appends what the caller must now do to `out`.
+    /// Processes one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Monotonic, event: Event, out: &mut Vec<Effect>) {
         self.now = self.now.max(now);
         if let Some(reason) = &self.stopped {
@@ -313,21 +326,25 @@ impl Consensus {
         });
     }
 
-    /// After a pause whatever waited may come before the clock's tick: a leader must not act on any
-    /// of it before a quorum has said that it still leads.
+    /// Marks leadership as unconfirmed after a pause.
+    ///
+    /// Queued events may arrive before the next tick, and a leader must not act on them until a
+    /// quorum confirms that it still leads.
     fn note_lateness(&mut self) {
         if self.is_late(self.now) {
             self.unconfirmed = true;
         }
     }
 
-    /// Runs a step of the core; a panic in raft ends this node's part in the log, not the node daemon:
-    /// what a peer sent must not be able to kill every next leader in turn.
+    /// Runs `step` and catches panics.
+    ///
+    /// A panic in raft stops this node's participation in the log but not the node daemon.
+    /// Otherwise one bad message could crash each new leader in turn.
     fn guarded(&mut self, out: &mut Vec<Effect>, step: impl FnOnce(&mut Self, &mut Vec<Effect>)) {
         let before = out.len();
         let outcome = catch_unwind(AssertUnwindSafe(|| step(self, out)));
         if let Err(panic) = outcome {
-            // Half of an event's effects could tell peers what is not on disk.
+            // Discard the partial effects, which could acknowledge data that is not on disk.
             out.truncate(before);
             let text = panic
                 .downcast_ref::<String>()
@@ -360,7 +377,8 @@ impl Consensus {
             Event::GoAlone { id, licence } => self.go_alone(id, licence, out),
             Event::Condemned { node, condemned } => self.condemn(node, condemned),
             Event::Version { admin_epoch, epoch } => {
-                // Never back: two sides that compare weights must not both find theirs lighter.
+                // The version must never decrease, or two diverged nodes could both conclude that
+                // they lose.
                 self.version = self.version.max((admin_epoch, epoch));
             }
             Event::Snapshot { index, data } => self.take_snapshot(index, data, out),
@@ -380,7 +398,7 @@ impl Consensus {
         }
     }
 
-    /// Looks after everything that an event may have made due.
+    /// Runs all follow-up work after an event: raft output, elections, voter changes and snapshots.
     fn advance(&mut self, out: &mut Vec<Effect>) {
         for _ in 0..ROUNDS_MAX {
             self.pump(out);
@@ -400,7 +418,8 @@ impl Consensus {
     }
 
     fn tick(&mut self, out: &mut Vec<Effect>) {
-        // what the disk has said since waits behind this clock: the next one judges it
+        // After a pause, disk completions may still be queued, so defer the slow-disk check to the
+        // next tick.
         let stood_still = self.now.since(self.tick_seen) > CATCH_UP_TICKS * TICK_MS;
         self.tick_seen = self.now;
         let due = self.now.since(self.ticked) / TICK_MS;
@@ -409,8 +428,8 @@ impl Consensus {
         self.be_patient_with_peers();
         for _ in 0..due.min(CATCH_UP_TICKS) {
             let Some(raw) = &mut self.raw else { break };
-            // A follower's own timeout is the backstop, and no use where it may not lead anyway, or
-            // not yet.
+            // A follower's election timeout is only a fallback. Do not advance it while this node
+            // may not lead.
             if raw.raft.state == StateRole::Leader || (may_lead && self.in_flight.is_empty()) {
                 raw.tick();
             }
@@ -442,7 +461,7 @@ impl Consensus {
         }
     }
 
-    /// Returns what names an entry as one of this incarnation's.
+    /// Returns the context that identifies an entry as proposed by this incarnation.
     pub(super) fn context(&self, id: RequestId) -> Context {
         Context {
             node: self.config.node.0,
@@ -452,7 +471,7 @@ impl Consensus {
         }
     }
 
-    /// Returns raft while this node leads.
+    /// Returns the raft instance if this node is the leader.
     pub(super) fn leading(&mut self) -> Option<&mut RawNode<MemoryLog>> {
         self.raw.as_mut().filter(|raw| raw.raft.state == StateRole::Leader)
     }
@@ -466,7 +485,7 @@ impl Consensus {
         out.push(Effect::Rejected { id, reason: Rejection::Refused(why.into()) });
     }
 
-    /// Asks a quorum whether this node still leads.
+    /// Requests confirmation from a quorum that this node is still the leader.
     fn confirm(&mut self, id: Option<RequestId>, out: &mut Vec<Effect>) {
         let number = self.confirmation + 1;
         let Some(raw) = self.leading() else {
@@ -476,7 +495,7 @@ impl Consensus {
             return;
         };
         if !raw.raft.apply_to_current_term() {
-            // Raft would drop the question.
+            // Raft would silently drop the read request.
             if let Some(id) = id {
                 out.push(Effect::Rejected { id, reason: Rejection::Busy });
             }
@@ -498,7 +517,7 @@ impl Consensus {
         }
     }
 
-    /// Ends this node's part in the log: it votes for nobody and acknowledges nothing.
+    /// Stops participating in the log. This node no longer votes or acknowledges entries.
     pub(super) fn stop(&mut self, reason: String, out: &mut Vec<Effect>) {
         self.void_recovery(&reason, out);
         self.last_voters = self.voters_now();
@@ -512,9 +531,9 @@ impl Consensus {
         out.push(Effect::Stopped { reason });
     }
 
-    // What others may read.
+    // The following methods are read-only queries.
 
-    /// Returns who leads, as last told.
+    /// Returns the leadership state that was last reported to the caller.
     pub fn leadership(&self) -> Leadership {
         self.leadership
     }
@@ -525,7 +544,7 @@ impl Consensus {
         (self.generation(), term)
     }
 
-    /// Returns the lineage's generation; 0 before birth.
+    /// Returns the current generation, or 0 if the log has not been created.
     pub fn generation(&self) -> Generation {
         Generation(lineage::generation(&self.own.lineage))
     }
@@ -535,34 +554,36 @@ impl Consensus {
         &self.own.lineage
     }
 
-    /// Returns who votes; in a joint configuration, all of both.
+    /// Returns the voters. In a joint configuration, includes both the old and the new voters.
     pub fn voters(&self) -> BTreeSet<NodeId> {
-        // asked for each input of the node daemon, so it avoids the copies of `voters_now`
+        // This is called for every input of the node daemon, so avoid the copies that `voters_now`
+        // makes.
         match &self.raw {
             Some(raw) => raw.raft.prs().conf().voters().ids().iter().filter_map(node_id).collect(),
             None => node_ids(self.last_voters.voters.iter().chain(&self.last_voters.outgoing)),
         }
     }
 
-    /// Returns who receives the log without a vote.
+    /// Returns the nodes that receive the log without voting.
     pub fn learners(&self) -> BTreeSet<NodeId> {
         let voters = self.voters_now();
         node_ids(voters.learners.iter().chain(&voters.learners_next))
     }
 
-    /// Tells whether this node alone is all voters: it satisfies wait_for_all by itself.
+    /// Returns `true` if this node is the only voter, in which case it satisfies `wait_for_all`
+    /// alone.
     pub fn is_sole_voter(&self) -> bool {
         self.voters() == BTreeSet::from([self.config.node])
     }
 
-    /// Tells whether this pair's survivor went on without anybody making sure that the other is
-    /// off, and the pair is not whole again: status must say UNSAFE.
+    /// Returns `true` if one node of a two-node cluster continued alone without fencing the other,
+    /// and the other has not rejoined. The cluster status then shows UNSAFE.
     pub fn is_unlicensed(&self) -> bool {
         self.own.lineage.last().is_some_and(|last| last.unlicensed)
             && self.own.marker != lineage::generation(&self.own.lineage)
     }
 
-    /// Returns which part this node takes in the log.
+    /// Returns this node's role in the replicated log.
     pub fn standing(&self) -> Standing {
         let me = self.config.node;
         if self.stopped.is_some() {
@@ -580,7 +601,7 @@ impl Consensus {
         }
     }
 
-    /// Returns why nothing can be committed at present.
+    /// Returns the reason that no entry can be committed now, if there is one.
     pub fn obstacle(&self) -> Option<Obstacle> {
         if let Some(reason) = &self.stopped {
             return Some(Obstacle::Stopped { reason: reason.clone() });
@@ -600,28 +621,30 @@ impl Consensus {
         self.known_leader().is_none().then_some(Obstacle::NoLeader)
     }
 
-    /// Tells whether this node leads and was not told the time for so long that it may not any
-    /// more.
+    /// Returns `true` if this node is the leader but has had no tick for half a token timeout, so
+    /// it may have been replaced.
     pub fn is_late(&self, now: Monotonic) -> bool {
         self.leadership.is_leader && now.since(self.tick_seen) > self.config.token_ms / 2
     }
 
-    /// Returns the last entry applied.
+    /// Returns the index of the last applied entry.
     pub fn applied_index(&self) -> u64 {
         self.applied
     }
 
-    /// Returns the last entry that is known to be committed. It is applied once it is on this node's disk.
+    /// Returns the index of the last entry known to be committed. An entry is applied only once it
+    /// is also on this node's disk.
     pub fn committed_index(&self) -> u64 {
         self.raw.as_ref().map_or(0, |raw| raw.raft.raft_log.committed)
     }
 
-    /// Returns the last entry of the log.
+    /// Returns the index of the last entry in the log.
     pub fn last_index(&self) -> u64 {
         self.raw.as_ref().map_or(0, |raw| raw.raft.raft_log.last_index())
     }
 
-    /// Tells whether a handshake with this peer at the present lineage succeeded in this incarnation.
+    /// Returns `true` if this incarnation has completed a handshake with `node` under the current
+    /// lineage.
     pub fn has_met(&self, node: NodeId) -> bool {
         self.peers.get(&node).is_some_and(|peer| peer.met)
     }
@@ -645,7 +668,7 @@ impl Consensus {
         node == self.config.node || self.view.members.contains_key(&node)
     }
 
-    /// (Re)starts raft on a log.
+    /// Starts or restarts raft with `log`.
     pub(super) fn start_raft(&mut self, log: MemoryLog, out: &mut Vec<Effect>) {
         let config = self.raft_config();
         match RawNode::new(&config, log, &self.logger) {
@@ -660,9 +683,9 @@ impl Consensus {
     fn raft_config(&self) -> raft::Config {
         let token_ms = self.config.token_ms.clamp(1_000, 60_000);
         let election = usize::try_from(token_ms / TICK_MS).unwrap_or(50);
-        // the view tells of a leader that is lost, or stuck
+        // The timeout can be long, because the membership view reports a lost or hung leader first.
         let patience = usize::try_from(STUCK_MS / TICK_MS).unwrap_or(election);
-        // One fixed timeout per node: nothing here may depend on chance.
+        // Use a fixed timeout per node instead of a random one, to stay deterministic.
         let own =
             election.max(patience) + 3 * usize::try_from(self.config.node.0 % 16).unwrap_or(0);
         raft::Config {
@@ -687,7 +710,8 @@ impl Consensus {
     }
 }
 
-/// Raft numbers nodes with 64 bits and calls nobody 0.
+/// Converts a raft node ID. Returns `None` if it is out of range or 0, which raft uses for "no
+/// node".
 pub(super) fn node_id(id: u64) -> Option<NodeId> {
     u32::try_from(id).ok().filter(|id| *id != 0).map(NodeId)
 }

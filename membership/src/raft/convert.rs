@@ -1,11 +1,11 @@
-//! Between the records on disk and raft's own types, and what both mean by a configuration.
+//! Converts between the on-disk records and the `raft` crate's types.
 
 use prost::Message as _;
 use raft::eraftpb;
 
 use super::record::{Hard, LogEntry, OwnState, Voters};
 
-/// A raft snapshot's `data`: what the core keeps for itself, and the caller's bytes.
+/// The `data` of a raft snapshot: the log's internal state and the caller's bytes.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(super) struct SnapshotBody {
     #[prost(message, optional, tag = "1")]
@@ -44,7 +44,7 @@ pub(super) fn hard_from_record(hard: &Hard) -> eraftpb::HardState {
 }
 
 pub(super) fn voters_to_record(conf: &eraftpb::ConfState) -> Voters {
-    // Raft keeps sets; sorted, the bytes on disk are the same on every node.
+    // Raft stores unordered sets. Sort them so that the bytes on disk are the same on every node.
     let sorted = |ids: &[u64]| {
         let mut ids = ids.to_vec();
         ids.sort_unstable();
@@ -69,8 +69,8 @@ pub(super) fn voters_from_record(voters: &Voters) -> eraftpb::ConfState {
     }
 }
 
-/// Returns the change of configuration an entry holds, if it holds one. Only the second form is
-/// ever proposed, by `voters` and by raft when it leaves a joint configuration.
+/// Returns the configuration change in an entry, if any. Only the V2 format is handled, because V1
+/// is never proposed.
 pub(super) fn conf_change(entry: &eraftpb::Entry) -> Option<eraftpb::ConfChangeV2> {
     if entry.entry_type != eraftpb::EntryType::EntryConfChangeV2 as i32 {
         return None;
@@ -78,7 +78,7 @@ pub(super) fn conf_change(entry: &eraftpb::Entry) -> Option<eraftpb::ConfChangeV
     eraftpb::ConfChangeV2::decode(entry.data.as_slice()).ok()
 }
 
-/// Encodes what goes into a raft snapshot.
+/// Encodes the `data` of a raft snapshot.
 pub(super) fn snapshot_body(own: &OwnState, data: &[u8]) -> Vec<u8> {
     SnapshotBody { own: Some(own.clone()), data: data.to_vec() }.encode_to_vec()
 }

@@ -1,20 +1,20 @@
-//! What a sequence of records comes to: the state a store is opened with.
+//! Rebuilds the log's state from a sequence of on-disk records.
 
 use super::record::{Base, Kind, Record};
 
-/// Records that cannot follow each other: the store is not what it was.
+/// An error for an invalid sequence of records, which means that the store is corrupt.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Inconsistent {
-    /// Something before the first complete state.
+    /// A record precedes the first `Base` record.
     #[error("it does not begin with a complete state")]
     NoBase,
     /// Entries are missing.
     #[error("entry {found} follows entry {last}, those between are missing")]
     Gap { last: u64, found: u64 },
-    /// An entry would replace one that a snapshot holds.
+    /// An entry would overwrite one that the snapshot already covers.
     #[error("entry {found} would replace what the snapshot at {snapshot} holds")]
     Rewritten { snapshot: u64, found: u64 },
-    /// A record of a kind this version does not know.
+    /// A record has a kind that this version does not support.
     #[error("it holds a record of a newer version")]
     Unknown,
 }

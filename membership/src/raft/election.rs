@@ -1,5 +1,8 @@
-//! Who leads: only in a quorate view that holds a quorum of the voters, and again within
-//! milliseconds after a loss, since the view tells of it long before raft's own timeout would.
+//! Leader election.
+//!
+//! A node may lead only in a quorate membership view that contains a majority of the voters. A lost
+//! leader is replaced within milliseconds, because the view reports the loss long before raft's own
+//! timeout.
 
 use std::collections::BTreeSet;
 
@@ -12,29 +15,34 @@ use crate::core::STUCK_MS;
 use super::consensus::{Consensus, Handover};
 use super::event::{Effect, Leadership, Rejection, RequestId};
 
-/// Milliseconds between the first attempts of two neighbours in rank.
+/// The election delay for each present voter with a lower node ID, in milliseconds.
 const RANK_MS: u64 = 20;
-/// Milliseconds to wait for a leader that may well exist, after a start: more than its heartbeat.
+/// The time to wait for an existing leader before campaigning, in milliseconds. It is longer than
+/// the leader's heartbeat interval.
 const HEARSAY_MS: u64 = 150;
-/// Milliseconds after which votes that need no disk are asked for again: a peer that noticed the
-/// loss later refuses them until then.
+/// The interval between pre-vote attempts, in milliseconds. A peer rejects pre-votes until it also
+/// detects the loss of the leader.
 const RETRY_MS: u64 = 20;
-/// Milliseconds for votes that have to reach every disk first; doubled with each attempt.
+/// The timeout for a real vote, which voters must write to disk, in milliseconds. It doubles with
+/// each attempt.
 const VOTE_MS: u64 = 200;
-/// And how often they are doubled.
+/// The maximum number of times that `VOTE_MS` is doubled.
 const DOUBLED_MAX: u32 = 4;
-/// Milliseconds for which a follower may say nothing. A leader that hears no quorum for so long ends
-/// before its followers, who wait for [`STUCK_MS`], look for another.
+/// The time for which a silent follower still counts as active, in milliseconds.
+///
+/// It is shorter than [`STUCK_MS`], so that a leader without a quorum steps down before its
+/// followers elect another.
 const FOLLOWER_SILENCE_MS: u64 = STUCK_MS / 2;
-/// What a disk that may lead writes in a millisecond: 5 MB a second, as an old one does.
+/// The minimum disk throughput expected of a leader: 5 MB/s, as on an old hard disk.
 const DISK_BYTES_A_MS: usize = 5_000;
-/// How often a large document is written.
+/// The number of copies of a large CIB that a node writes to disk.
 const WRITTEN_TIMES: usize = 4;
-/// Milliseconds for which a disk counts as slow after it was.
+/// The time for which a disk counts as slow after a slow write, in milliseconds.
 const SLOW_MS: u64 = 10_000;
 
 impl Consensus {
-    /// Tells whether the view is quorate and holds a quorum of the voters with their parts of the log.
+    /// Returns `true` if the view is quorate and contains a majority of the voters with their copy
+    /// of the log.
     pub(super) fn quorum_is_here(&self) -> bool {
         let Some(raw) = &self.raw else { return false };
         let conf = raw.raft.prs().conf().to_conf_state();
@@ -47,8 +55,8 @@ impl Consensus {
             && (outgoing.is_empty() || has_quorum(outgoing))
     }
 
-    /// The members changed: a leader that is lost is forgotten, or raft's lease would refuse votes
-    /// until its timeout.
+    /// Clears the known leader if it has left the view or the view has no quorum. Otherwise raft's
+    /// leader lease would reject votes until it expires.
     pub(super) fn forget_lost_leader(&mut self) {
         let lost = self.known_leader().filter(|leader| !self.is_here(*leader));
         if lost.is_some() || !self.view.quorate {
@@ -56,7 +64,7 @@ impl Consensus {
         }
     }
 
-    /// Makes raft a follower of nobody in the same term.
+    /// Makes this node a follower without a leader, in the same term.
     pub(super) fn forget_leader(&mut self) {
         let Some(raw) = &mut self.raw else { return };
         if raw.raft.leader_id != 0 || raw.raft.state != StateRole::Follower {
@@ -68,7 +76,8 @@ impl Consensus {
         self.attempts = 0;
     }
 
-    /// Campaigns when it is time, or steps down; returns whether raft has something new.
+    /// Starts a campaign if one is due, or steps down if this node may not lead. Returns `true` if
+    /// raft's state changed.
     pub(super) fn elect(&mut self) -> bool {
         let may_lead = self.quorum_is_here();
         let Some(raw) = &self.raw else {
@@ -104,7 +113,7 @@ impl Consensus {
         self.campaign_now()
     }
 
-    /// Returns how long this node lets others go first.
+    /// Returns how long this node delays its campaign so that other nodes can go first.
     fn election_delay(&self) -> u64 {
         if self.is_sole_voter() {
             return 0;
@@ -112,18 +121,20 @@ impl Consensus {
         let me = self.config.node;
         let ahead =
             self.voters().into_iter().filter(|node| *node < me && self.is_here(*node)).count();
-        // a vote reaches a disk that is not slow within this time; perhaps there is none
+        // With a slow disk, wait long enough for a faster node to win, but still campaign in case
+        // there is none.
         let slow = if self.now < self.slow_until { self.disk_limit_ms() } else { 0 };
         RANK_MS * ahead as u64 + slow
     }
 
-    /// Asks for votes, unless it is early or the disk is still busy with what they depend on.
+    /// Starts a campaign if it is due, no write is pending and a quorum is reachable. Returns
+    /// `true` if it started.
     fn campaign_now(&mut self) -> bool {
         if self.campaign_at.is_none_or(|at| self.now < at) || !self.in_flight.is_empty() {
             return false;
         }
         if !self.can_reach_quorum() {
-            // Handshakes are under way.
+            // Wait for the pending handshakes.
             return false;
         }
         let election_delay = self.election_delay();
@@ -132,7 +143,8 @@ impl Consensus {
         if raw.campaign().is_err() {
             return false;
         }
-        // A real vote has to reach disks: asking again too soon would start it over for ever.
+        // Voters must write a real vote to disk. Retrying too soon would restart the election
+        // forever.
         let wait = if raw.raft.state == StateRole::Candidate {
             VOTE_MS << self.attempts.min(DOUBLED_MAX)
         } else {
@@ -157,8 +169,8 @@ impl Consensus {
         enough(&conf.voters) && (conf.voters_outgoing.is_empty() || enough(&conf.voters_outgoing))
     }
 
-    /// Tells whether everybody who is here has answered a candidate, which has not won by that: who
-    /// is lost, and would have to vote for it, never does.
+    /// Returns `true` if this node is a candidate and has not won although all present voters have
+    /// responded. Absent voters will never respond.
     fn has_lost_the_votes(&self) -> bool {
         let Some(raw) = &self.raw else { return false };
         let (granted, rejected, _) = raw.raft.prs().tally_votes();
@@ -171,7 +183,8 @@ impl Consensus {
             && granted + rejected >= everybody.iter().filter(here).count()
     }
 
-    /// A pre-vote that turned into a vote needs the longer patience. A round that is lost ends.
+    /// Adjusts the election timer: extends it when a pre-vote becomes a real vote, and ends a lost
+    /// election early.
     pub(super) fn note_candidacy(&mut self) {
         if self.has_lost_the_votes()
             && let Some(raw) = &mut self.raw
@@ -188,7 +201,8 @@ impl Consensus {
             self.candidate = true;
         } else {
             if self.candidate && raw.raft.leader_id == 0 {
-                // Lost: the next attempt is an ordinary one, further away from the other's each time.
+                // The election was lost. Increase the offset between the candidates with each
+                // attempt to avoid another split vote.
                 let apart = u64::from(self.attempts.clamp(1, 1 << DOUBLED_MAX));
                 self.campaign_at = Some(self.now + RETRY_MS + self.election_delay() * apart);
             }
@@ -196,7 +210,8 @@ impl Consensus {
         }
     }
 
-    /// Tells who leads where that has changed, and answers what depended on it.
+    /// Emits `Effect::Leadership` if the leadership has changed, and resolves the requests that
+    /// depended on it.
     pub(super) fn tell_leadership(&mut self, out: &mut Vec<Effect>) {
         let (generation, term) = self.authority();
         let is_leader = self.raw.as_ref().is_some_and(|raw| raw.raft.state == StateRole::Leader);
@@ -227,7 +242,7 @@ impl Consensus {
         out.push(Effect::Leadership(leadership));
     }
 
-    /// Hands leadership to a voter.
+    /// Transfers leadership to the voter `to`.
     pub(super) fn transfer(&mut self, id: RequestId, to: NodeId, out: &mut Vec<Effect>) {
         if self.leading().is_none() {
             return self.not_leader(id, out);
@@ -252,8 +267,8 @@ impl Consensus {
         }
     }
 
-    /// Returns the voter that is best suited to lead instead of this node: the longest log, then
-    /// the lowest number.
+    /// Returns the reachable voter that is best suited to take over leadership: the longest log
+    /// wins, then the lowest node ID.
     pub(super) fn successor(&self) -> Option<NodeId> {
         let raw = self.raw.as_ref()?;
         let me = self.config.node;
@@ -284,15 +299,20 @@ impl Consensus {
         }
     }
 
-    /// Gives the disk time for a large document, which another node would have to write as well: it is
-    /// written as an entry and a snapshot here, and as a file and an input of the scheduler beside.
+    /// Suspends slow-disk detection for the expected duration of a large write, which any other
+    /// leader would also have to do.
+    ///
+    /// A large CIB is written four times: as an entry, a snapshot, the CIB file and a scheduler
+    /// input.
     pub(super) fn note_large_write(&mut self, bytes: usize) {
         let ms = (WRITTEN_TIMES * bytes / DISK_BYTES_A_MS) as u64;
         self.disk_busy_until = self.disk_busy_until.max(self.now) + ms;
     }
 
-    /// Raft counts who answered within a token, but a follower with a busy disk answers less often. The
-    /// view says who is lost.
+    /// Marks followers as active if they have sent a message recently.
+    ///
+    /// Raft expects a response within each token timeout, but a follower with a busy disk responds
+    /// less often. The membership view decides which nodes are lost.
     pub(super) fn be_patient_with_peers(&mut self) {
         let now = self.now;
         let Some(raw) = &mut self.raw else { return };
@@ -305,7 +325,8 @@ impl Consensus {
         }
     }
 
-    /// This node's part in the log ends: who is to lead instead need not wait until that is noticed.
+    /// Sends `MsgTimeoutNow` to the best successor before this leader stops, so that the successor
+    /// campaigns immediately.
     pub(super) fn urge_successor(&mut self, out: &mut Vec<Effect>) {
         let successor = self.successor();
         let (Some(raw), Some(successor)) = (self.leading(), successor) else { return };
@@ -319,13 +340,15 @@ impl Consensus {
         self.send_raft(urge, out);
     }
 
-    /// Returns the time after which a write counts as slow. A short token does not lower it: heartbeats
-    /// do not wait for the disk, and an ordinary disk would hand the leadership on and on.
+    /// Returns the duration above which a write counts as slow.
+    ///
+    /// A short token timeout does not lower it. Heartbeats do not wait for the disk, and ordinary
+    /// disks would cause constant leader changes.
     fn disk_limit_ms(&self) -> u64 {
         self.config.token_ms.max(TOKEN_MS_SAFE) / 2
     }
 
-    /// Judges how long a batch took: a disk that is too slow must not lead.
+    /// Checks the duration of a completed write, because a node with a slow disk should not lead.
     pub(super) fn judge_disk(&mut self, took_ms: u64, out: &mut Vec<Effect>) {
         if took_ms > self.disk_limit_ms() && self.now >= self.disk_busy_until {
             self.disk_is_slow(took_ms, out);
@@ -342,9 +365,11 @@ impl Consensus {
         }
     }
 
-    /// Returns the voter that is best suited to lead, if it has on its disk what this node's disk is still
-    /// busy with. Where all disks are slow another leader would be no better, and of a pair both must write
-    /// everything whoever leads.
+    /// Returns the best successor if it has already written entries that this node is still
+    /// writing.
+    ///
+    /// A new leader does not help if all disks are slow, or in a two-node cluster, where both nodes
+    /// must write every entry.
     fn successor_with_a_faster_disk(&self) -> Option<NodeId> {
         let raft = &self.raw.as_ref()?.raft;
         let written = |node: &NodeId| raft.prs().get(u64::from(node.0)).map_or(0, |p| p.matched);
@@ -352,7 +377,7 @@ impl Consensus {
         self.successor().filter(|node| self.voters().len() > 2 && is_faster(node))
     }
 
-    /// Gives leadership away where another node does better.
+    /// Warns about a slow disk, and transfers leadership if another voter is faster.
     fn disk_is_slow(&mut self, waited: u64, out: &mut Vec<Effect>) {
         self.slow_until = self.now + SLOW_MS;
         let successor =
@@ -375,7 +400,7 @@ impl Consensus {
         let twice = waited > 2 * self.disk_limit_ms();
         let Some(raw) = self.leading() else { return };
         if twice {
-            // Nobody took over: at least stop pretending.
+            // The transfer has not completed, so step down anyway.
             self.forget_leader();
             self.campaign_at = Some(self.now + SLOW_MS / 4);
         } else {

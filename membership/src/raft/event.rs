@@ -1,4 +1,5 @@
-//! What a consensus core is told and what it answers; nothing here knows a raft type.
+//! The input events and output effects of the replicated log. They expose no types of the `raft`
+//! crate.
 
 use std::collections::BTreeSet;
 
@@ -6,133 +7,153 @@ use model::{Generation, Incarnation, NodeId, Term, View};
 
 use super::record::Record;
 
-/// What a core is started with.
+/// The configuration of the replicated log on one node.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// This node.
+    /// The local node's ID.
     pub node: NodeId,
-    /// This incarnation of the node daemon; grows with each start.
+    /// The incarnation of the node daemon, which increases with each start.
     pub incarnation: Incarnation,
-    /// A random number, another one in each incarnation: names a store that is made in this incarnation.
+    /// A random number that differs for each incarnation, used to derive store and session IDs.
     pub salt: u64,
-    /// All nodes of corosync.conf: who votes when the log is born, and who is wished for later.
+    /// All nodes in corosync.conf. They are the initial voters, and later the desired members of
+    /// the log.
     pub nodelist: BTreeSet<NodeId>,
-    /// Milliseconds of silence after which a peer counts as lost.
+    /// The token timeout in milliseconds. A peer that is silent for this long is lost.
     pub token_ms: u64,
-    /// Whether `pcs cluster setup` left its one-time mark: an empty store may then be born alone.
-    /// Remove the mark at `Effect::Born`.
+    /// `true` if the one-time marker from `pcs cluster setup` exists, which lets an empty store
+    /// create the log without waiting for peers.
+    ///
+    /// The caller must remove the marker on `Effect::Born`.
     pub marked: bool,
-    /// The version of a configuration that this node has from before there was a log, if any. Its
-    /// peers hear of it, so that the newest one can be the log's first.
+    /// The version of a CIB that this node had before the log existed, if any. It is sent to peers
+    /// so that the newest CIB can seed the log.
     pub offer: Option<Offer>,
 }
 
-/// The version of a configuration; ordered as documents are.
+/// The version of a CIB, ordered by `admin_epoch`, `epoch` and `num_updates`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, prost::Message)]
 pub struct Offer {
-    /// `admin_epoch`.
     #[prost(uint64, tag = "1")]
     pub admin_epoch: u64,
-    /// `epoch`.
     #[prost(uint64, tag = "2")]
     pub epoch: u64,
-    /// `num_updates`.
     #[prost(uint64, tag = "3")]
     pub num_updates: u64,
 }
 
-/// The caller's number of something it asked for; comes back in the answer.
+/// A caller-chosen ID that matches a response to its request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(pub u64);
 
-/// One change of who takes part in the log. Several at once go through joint consensus.
+/// A change to the log's voters or learners. Several changes at once use joint consensus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum VoterChange {
-    /// Receives the log, does not vote. Turns a voter into a learner.
+    /// Adds the node as a learner, which receives the log without voting. Demotes the node if it is
+    /// a voter.
     AddLearner(NodeId),
-    /// Votes from now on; refused while it has not caught up.
+    /// Makes the node a voter. Rejected until the node has caught up.
     Promote(NodeId),
-    /// Takes no part any more.
+    /// Removes the node from the log.
     Remove(NodeId),
 }
 
-/// Why a node may become the sole voter.
+/// The justification for a node becoming the only voter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Licence {
-    /// `stonith-enabled=false`: nobody made sure that the peer is off. Status must say UNSAFE.
+    /// Fencing is disabled (`stonith-enabled=false`), so the peer may still be running. The cluster
+    /// status shows UNSAFE.
     Unlicensed,
-    /// The peer's fencing was requested after `Event::Condemned` and is confirmed.
+    /// Fencing of the peer was requested after `Event::Condemned` and has been confirmed.
     Fenced,
-    /// An operator says that the peer is off and stays so (`pcs quorum unblock`), and takes it upon
-    /// them that it may know more than this node does.
+    /// An operator has confirmed that the peer is off and will stay off (`pcs quorum unblock`).
+    /// Changes that only the peer had may be lost.
     Confirmed,
-    /// An operator says that most voters are lost for ever (`pcs quorum recover`). Changes that only
-    /// they had are gone.
+    /// An operator has declared most voters permanently lost (`pcs quorum recover`). Changes that
+    /// only those voters had are lost.
     Recovered,
-    /// All other voters came back with empty stores: what they knew is gone, nobody else has it. The
-    /// core acts on this by itself.
+    /// All other voters have returned with empty stores, so this node has the only copy. The state
+    /// machine uses this licence automatically.
     Wiped,
 }
 
-/// What happened.
+/// An input to the replicated log.
 #[derive(Clone, Debug)]
 pub enum Event {
-    /// Bytes came from a peer's core.
+    /// A message was received from a peer.
     Step { from: NodeId, bytes: Vec<u8> },
-    /// Time passed; every 10 to 20 ms is good, any grid works.
+    /// Time has passed. An interval of 10 to 20 ms is recommended, but any interval works.
     Tick,
-    /// Put an entry into the log. Answered by `Commit` with this id, or by `Rejected`.
+    /// Append an entry to the log. The response is `Commit` with this ID, or `Rejected`.
     Propose { id: RequestId, data: Vec<u8> },
-    /// The token has changed to this many milliseconds.
+    /// The token timeout has changed to this many milliseconds.
     Token(u64),
-    /// The members changed.
+    /// The membership view has changed.
     View(View),
-    /// The nodelist changed: a leader adds who is present and wished for, as a learner first, and
-    /// makes it a voter when it has caught up. Of more than two voters it removes who is neither
-    /// present nor wished for.
+    /// The nodelist has changed.
+    ///
+    /// The leader adds each listed node that is present as a learner, and promotes it once it has
+    /// caught up. If there are more than two voters, the leader also removes voters that are
+    /// neither present nor listed.
     Wish(BTreeSet<NodeId>),
-    /// Change who takes part. Answered by `Done` or `Rejected`.
+    /// Change the voters or learners. The response is `Done` or `Rejected`.
     Change { id: RequestId, changes: Vec<VoterChange> },
-    /// Hand leadership to a voter. Answered by `Done` once this node is not the leader any more.
+    /// Transfer leadership to a voter. The response is `Done` once this node is no longer the
+    /// leader.
     TransferLeadership { id: RequestId, to: NodeId },
-    /// A node leaves in order, is drained and recorded clean; told to the leader. Of a pair the
-    /// other one becomes the sole voter of a new generation; of more it takes its vote along where
-    /// those who stay would be no quorum otherwise. The leader itself cannot leave while another voter is present: it hands over and
-    /// answers `Rejected(NotLeader)`; ask the new one. Answered by `Done`: now it may go.
+    /// A node is leaving cleanly, with its resources stopped and its node record `clean`. Send this
+    /// event to the leader.
+    ///
+    /// Of two voters, the remaining one becomes the only voter of a new generation. With more
+    /// voters, the leaving node's vote is removed if the rest would otherwise lack a majority.
+    ///
+    /// The response `Done` means that the node may go. If the leader itself is leaving and another
+    /// voter is present, it transfers leadership and responds with `Rejected(NotLeader)`. Repeat
+    /// the request on the new leader.
     Leave { id: RequestId, node: NodeId },
-    /// Become the sole voter of a pair, or with `Licence::Recovered` of any number. Answered by `Done` or `Rejected(Refused)`.
+    /// Make this node the only voter. Requires exactly two voters, except with
+    /// `Licence::Recovered`. The response is `Done` or `Rejected(Refused)`.
     GoAlone { id: RequestId, licence: Licence },
-    /// The peer's fencing is requested: until `condemned` is false again nothing from it counts.
+    /// Fencing of the peer has been requested. Its messages are ignored until this event is sent
+    /// with `condemned: false`.
     Condemned { node: NodeId, condemned: bool },
-    /// The document's version, told whenever it changes: decides between diverged lineages.
+    /// The CIB version has changed. The version decides which of two diverged lineages wins.
     Version { admin_epoch: u64, epoch: u64 },
-    /// Answers `NeedSnapshot`, at once or later, with its index and the caller's state as of the
-    /// effect. The log before it may then be dropped.
+    /// The response to `NeedSnapshot`, with the caller's state as of that effect. It may be sent
+    /// later. Entries up to `index` may then be discarded.
     Snapshot { index: u64, data: Vec<u8> },
-    /// Ask a quorum whether this node still leads. Answered by `Done` or `Rejected`.
+    /// Confirm with a quorum that this node is still the leader. The response is `Done` or
+    /// `Rejected`.
     Confirm { id: RequestId },
-    /// The batch `seq` and all before it are on disk; `took_ms` is how long this one took.
+    /// The batch `seq` and all earlier batches are on disk. `took_ms` is the duration of this
+    /// write.
     PersistDone { seq: u64, took_ms: u64 },
-    /// The batch `seq` could not be written: this node's part in the log ends.
+    /// The batch `seq` could not be written, so this node stops participating in the log.
     PersistFailed { seq: u64, error: String },
     /// A message could not be delivered.
     Unreachable { node: NodeId },
-    /// A message marked `snapshot` was delivered, or not.
+    /// The delivery result of an `Effect::Send` that had `snapshot` set.
     SnapshotSent { to: NodeId, delivered: bool },
 }
 
-/// What must now be done, in this order.
+/// An action that the caller must perform. Effects must be executed in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
-    /// Write these as one batch (`log_store::LogStore::append`), then tell `PersistDone`. Batches
-    /// in order, several may be under way. Without `sync` the batch needs no fdatasync.
+    /// Write the records as one batch (`log_store::LogStore::append`), then send `PersistDone`.
+    ///
+    /// Several batches may be pending, and they must be written in order. If `sync` is `false`, no
+    /// `fdatasync` is needed.
     Persist { seq: u64, records: Vec<Record>, sync: bool },
-    /// Send to a peer's core now. What had to wait for the disk has waited inside the core. Report
-    /// what became of it with `SnapshotSent` where `snapshot` is set, else `Unreachable` on
-    /// failure. May be as large as a document.
+    /// Send a message to a peer now, without waiting for the disk. The message may be as large as a
+    /// CIB.
+    ///
+    /// If `snapshot` is set, report the result with `SnapshotSent`. Otherwise, report a failure
+    /// with `Unreachable`.
     Send { to: NodeId, bytes: Vec<u8>, snapshot: bool },
-    /// Apply this entry. Every entry is told once in an incarnation, in order, gaps in `index` are the
-    /// core's own entries. `proposal` is set where this core's caller proposed it.
+    /// Apply a committed entry. Entries are delivered in order, once per incarnation.
+    ///
+    /// Gaps in `index` are internal entries. `proposal` is set if the local caller proposed the
+    /// entry.
     Commit {
         index: u64,
         term: Term,
@@ -140,84 +161,92 @@ pub enum Effect {
         data: Vec<u8>,
         proposal: Option<RequestId>,
     },
-    /// Replace the state machine's state. Empty = that of a new cluster.
+    /// Replace the caller's state with `data`. Empty `data` is the state of a new cluster.
     Restore { index: u64, data: Vec<u8> },
-    /// Who leads has changed.
+    /// The leadership has changed.
     Leadership(Leadership),
-    /// A request other than `Propose` is done.
+    /// A request other than `Propose` has succeeded.
     Done { id: RequestId },
-    /// A request is refused or its outcome unknown.
+    /// A request was rejected, or its outcome is unknown.
     Rejected { id: RequestId, reason: Rejection },
-    /// Tell `Event::Snapshot` with this index and the state after all `Commit`s told up to here.
+    /// Send `Event::Snapshot` with this index and the state after all `Commit` effects so far.
     NeedSnapshot { index: u64 },
-    /// The log was born with all of the nodelist as voters: remove the one-time mark.
+    /// The log was created with the whole nodelist as voters. Remove the one-time setup marker.
     Born,
-    /// This node's state is void: keep the document where the operator finds it, stop what runs
-    /// here, go back to an empty state. A `Restore` follows once a leader takes this node in. The
-    /// core's own files are kept by the `Persist` that follows.
+    /// This node's state is superseded. Archive the CIB for the operator, stop local resources and
+    /// reset to an empty state.
+    ///
+    /// The `Persist` that follows archives the log's own files. A `Restore` follows once a leader
+    /// admits this node.
     ArchiveAndReset { winner: NodeId, reason: ResetReason },
-    /// This node became the sole voter of a pair by force.
+    /// This node has forcibly become the only voter.
     WentAlone { generation: Generation, licence: Licence },
-    /// This node's part in the log has ended until its node daemon starts anew; resources go on.
+    /// This node has stopped participating in the log until the node daemon restarts. Resources
+    /// keep running.
     Stopped { reason: String },
-    /// Something an operator should read.
+    /// Log a warning for the operator.
     Warn(String),
 }
 
-/// Who leads, as far as this node knows.
+/// The leadership state as seen by this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Leadership {
-    /// The leader; `None` while there is none.
+    /// The current leader, if one is known.
     pub leader: Option<NodeId>,
     /// The raft term.
     pub term: Term,
-    /// The lineage's generation.
+    /// The current generation of the log.
     pub generation: Generation,
-    /// Whether it is this node.
+    /// `true` if this node is the leader.
     pub is_leader: bool,
-    /// Whether this node may act as DC: it leads, in a quorate view, has applied an entry of its
-    /// own term, and was not late without asking a quorum since.
+    /// `true` if this node may act as DC.
+    ///
+    /// It must be the leader in a quorate view and have applied an entry of its own term. After a
+    /// pause, a quorum must also have confirmed its leadership.
     pub acting: bool,
 }
 
-/// Why a request is refused.
+/// The reason that a request was rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Rejection {
-    /// This node does not lead; perhaps that one does. Nothing was done.
+    /// This node is not the leader. `leader` is the current leader, if known. The request had no
+    /// effect.
     NotLeader { leader: Option<NodeId> },
-    /// Leadership was lost while the request was under way: it may still take effect.
+    /// Leadership was lost while the request was pending. The request may still take effect.
     Unknown,
-    /// Too much is under way already; nothing was done.
+    /// Too many requests are pending. The request had no effect.
     Busy,
-    /// The entry is larger than `ENTRY_BYTES_MAX`; nothing was done.
+    /// The entry is larger than `ENTRY_BYTES_MAX`. The request had no effect.
     TooLarge,
-    /// Not possible now, in words; nothing was done.
+    /// The request is not possible now, for the given reason. It had no effect.
     Refused(String),
-    /// With `Licence::Recovered`: another voter that is here stands against it; nothing was done.
+    /// Another voter objects to a `Licence::Recovered` request. The request had no effect.
     Objection { node: NodeId, objection: Objection },
 }
 
-/// What a voter that is here has against it that this node goes on without those who are lost.
+/// The reason that a present voter blocks this node's quorum recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Objection {
-    /// It has newer changes than this node.
+    /// The voter has a newer log than this node.
     Newer,
-    /// It was asked to go on as well, and does.
+    /// The voter is running its own recovery, which takes precedence.
     Rival,
-    /// It does not say what it has.
+    /// The voter did not respond.
     Silent,
 }
 
-/// Why a node's state is void.
+/// The reason that a node must discard its state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResetReason {
-    /// The cluster went on without this node: its lineage is the beginning of the winner's. It may
-    /// hold changes that were never acknowledged, nothing else.
+    /// The cluster continued without this node, whose lineage is a prefix of the winner's. Only
+    /// unacknowledged changes are lost.
     Stale,
-    /// Both went on without the other; the winner's document is the newer one by (admin_epoch,
-    /// epoch, entries since the fork), then by lower node id. Changes acknowledged here are lost
-    /// from the cluster, the archive has them.
+    /// Both sides continued independently, and this side lost. Changes acknowledged here remain
+    /// only in the archive.
+    ///
+    /// The winner has the higher `admin_epoch`, then the higher `epoch`, then more entries since
+    /// the fork, then the lower node ID.
     Diverged,
-    /// The store was made for a birth that never happened everywhere; it holds nothing.
+    /// The log's creation did not complete on all nodes. The store holds no data.
     Stillborn,
 }

@@ -1,19 +1,20 @@
-//! How the log came to be what it is, and what two nodes with different histories do about it.
+//! Compares lineages, the lists of generations of two logs, and decides which of two diverged logs
+//! wins.
 
 use model::NodeId;
 
 use super::record::Ancestor;
 
-/// How two lineages stand to each other, seen from the first one.
+/// The relation of the local lineage to a peer's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Relation {
-    /// The same history.
+    /// The lineages are identical.
     Equal,
-    /// Mine is the beginning of theirs: they went on without me.
+    /// The local lineage is a prefix of the peer's, so the peer continued without this node.
     Behind,
-    /// Theirs is the beginning of mine.
+    /// The peer's lineage is a prefix of the local one.
     Ahead,
-    /// Both went on without the other after the first `fork` ancestors.
+    /// The lineages share their first `fork` ancestors and then differ.
     Diverged { fork: usize },
 }
 
@@ -28,8 +29,8 @@ pub(super) fn relate(mine: &[Ancestor], theirs: &[Ancestor]) -> Relation {
     }
 }
 
-/// What decides between two diverged lineages: the document's version, then how much happened
-/// since the fork, then the lower node.
+/// The criteria for choosing between diverged lineages, in order: higher CIB version, more entries
+/// since the fork, lower node ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Weight {
     pub(super) admin_epoch: u64,
@@ -39,7 +40,7 @@ pub(super) struct Weight {
 }
 
 impl Weight {
-    /// Tells whether this side goes on and the other one gives way.
+    /// Returns `true` if this lineage wins over `other`.
     pub(super) fn wins(&self, other: &Self) -> bool {
         let rank =
             |w: &Self| (w.admin_epoch, w.epoch, w.entries_since_fork, std::cmp::Reverse(w.node));
@@ -47,17 +48,17 @@ impl Weight {
     }
 }
 
-/// Returns how many of the caller's entries came after the fork.
+/// Returns the number of the caller's entries applied since the fork.
 pub(super) fn entries_since(lineage: &[Ancestor], fork: usize, writes: u64) -> u64 {
     writes.saturating_sub(lineage.get(fork).map_or(writes, |a| a.writes))
 }
 
-/// Returns the number of the latest generation; 0 = none.
+/// Returns the number of the latest generation, or 0 if the lineage is empty.
 pub(super) fn generation(lineage: &[Ancestor]) -> u64 {
     lineage.last().map_or(0, |a| a.generation)
 }
 
-/// Names a lineage in eight bytes (FNV-1a over what tells ancestors apart).
+/// Returns a 64-bit FNV-1a hash that identifies a lineage.
 pub(super) fn digest(lineage: &[Ancestor]) -> u64 {
     let mut hash = 0xcbf2_9ce4_8422_2325_u64;
     let mut mix = |number: u64| {

@@ -1,18 +1,20 @@
-//! The log on disk: one file of frames (length, checksum, records), synced once per batch.
+//! The on-disk log: one file of frames (length, checksum, records), synced once per batch.
 //!
-//! A frame holds one batch, so a batch is there as a whole or not at all. A batch that begins a new
-//! complete state (a snapshot, a birth, a reset) begins a new file: written beside the old one,
-//! synced, renamed, and only then is the old one removed. So the newest file is always complete.
+//! A frame holds one batch, so batches are atomic. A batch with a complete state (a snapshot, a new
+//! log or a reset) starts a new file. That file is written, synced and renamed before the old one
+//! is removed, so the newest file is always complete.
 //!
 //! ```text
 //! DIR/raft/lock                        held while a node daemon uses the log
 //! DIR/raft/log-0000000000000007        the frames
-//! DIR/raft/archive/0000000000000006-diverged-g2   what a lost lineage left, for the operator
+//! DIR/raft/archive/0000000000000006-diverged-g2   a superseded log, kept for the operator
 //! ```
 //!
-//! Each frame says how far the file was synced when it was written. A bad frame that nothing after
-//! it calls synced is the torn tail of a power loss and is cut off; one that was synced is damage,
-//! and nothing is lost silently. Blocking: call from a thread of its own.
+//! Each frame records how much of the file was synced when it was written. A bad frame is reported
+//! as corruption if a later frame shows that it had been synced. Otherwise it is a torn write from
+//! a power loss and is truncated.
+//!
+//! All calls block, so use a dedicated thread.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
@@ -27,19 +29,19 @@ use prost::Message as _;
 use super::durable::{self, Inconsistent};
 use super::record::{Base, Kind, Record};
 
-/// Begins each frame: "SyLg".
+/// The magic number at the start of each frame, "SyLg" in ASCII.
 const MAGIC: u32 = 0x674c_7953;
-/// Magic, checksum, synced offset, length.
+/// The size of a frame header: magic, checksum, synced offset and length.
 const HEADER_BYTES: usize = 4 + 4 + 8 + 8;
-/// Space reserved ahead of the end, so that a sync writes data and no file size.
+/// The space preallocated beyond the end of the log, so that a sync need not update the file size.
 const RESERVE_BYTES: u64 = 1 << 20;
-/// Copies of lost lineages that are kept; the oldest goes first.
+/// The maximum number of archived logs. The oldest is deleted first.
 const ARCHIVES_MAX: usize = 16;
 
-/// Why a log cannot be opened.
+/// An error while opening the log.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// Another process has it.
+    /// Another process holds the log's lock.
     #[error(
         "the log in `{path}` is in use by another process: stop the other `systole node` first"
     )]
@@ -47,67 +49,57 @@ pub enum OpenError {
         /// The log's directory.
         path: PathBuf,
     },
-    /// What was synced cannot be read back.
+    /// Data that was synced is corrupt.
     #[error(
         "the log `{path}` is damaged at byte {offset} ({what}): put the file back from a backup, or, \
          if the other nodes are well, move `{dir}` away and start again; this node then receives \
          everything from them"
     )]
     Damaged {
-        /// The file.
+        /// The log file.
         path: PathBuf,
         /// The log's directory.
         dir: PathBuf,
-        /// Where the bad frame begins.
+        /// The offset of the bad frame.
         offset: u64,
-        /// What is wrong with it.
+        /// A description of the defect.
         what: String,
     },
-    /// The operating system refused.
+    /// An I/O operation failed.
     #[error("cannot {what} `{path}`")]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         what: &'static str,
-        /// On what.
         path: PathBuf,
-        /// Why not.
         #[source]
         source: io::Error,
     },
 }
 
-/// Why a batch is not on disk.
+/// An error while writing a batch.
 #[derive(Debug, thiserror::Error)]
 pub enum AppendError {
-    /// No room. Nothing of the batch was kept.
+    /// The disk is full. No part of the batch was kept.
     #[error(
         "no space is left for the log `{path}`: free some on its file system, and this node takes \
          part again by itself"
     )]
-    Full {
-        /// The file.
-        path: PathBuf,
-    },
-    /// The operating system refused. Nothing of the batch was kept.
+    Full { path: PathBuf },
+    /// An I/O operation failed. No part of the batch was kept.
     #[error("cannot {what} `{path}`")]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         what: &'static str,
-        /// On what.
         path: PathBuf,
-        /// Why not.
         #[source]
         source: io::Error,
     },
-    /// An earlier batch is not on disk, or nobody knows whether it is: this one would follow a gap.
+    /// An earlier write failed, so this batch could leave a gap in the log.
     #[error(
         "the log `{path}` could not be written earlier: restart this node to read back what is on disk"
     )]
-    Doubtful {
-        /// The file.
-        path: PathBuf,
-    },
-    /// The first batch of all must be a complete state.
+    Doubtful { path: PathBuf },
+    /// The first batch does not contain a `Base` record.
     #[error("the log in `{path}` cannot begin with a change of something that is not there")]
     NoBase {
         /// The log's directory.
@@ -115,23 +107,22 @@ pub enum AppendError {
     },
 }
 
-/// What a log held when it was opened.
+/// The contents of the log when it was opened.
 #[derive(Debug)]
 pub struct Recovered {
-    /// The state; `None` = there is no log yet.
+    /// The stored state, or `None` if there is no log yet.
     pub state: Option<Base>,
-    /// What a power loss left half written, if anything: cut off, and worth a line in the log.
+    /// The torn write that was truncated, if any. The caller should log it.
     pub torn: Option<TornTail>,
 }
 
-/// The end of a file that was cut off because a power loss left it half written.
+/// A partly written end of the log file that was truncated after a power loss.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TornTail {
-    /// The file.
     pub path: PathBuf,
-    /// Where the cut is.
+    /// The offset at which the file was truncated.
     pub offset: u64,
-    /// How many bytes are gone; none of them was ever acknowledged.
+    /// The number of bytes removed. They contained no acknowledged data.
     pub bytes: u64,
 }
 
@@ -148,24 +139,24 @@ impl std::fmt::Display for TornTail {
     }
 }
 
-/// What a batch cost.
+/// Statistics about a written batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Written {
-    /// Milliseconds from the first byte to the end of the sync, for `Event::PersistDone`.
+    /// The duration of the write and sync in milliseconds, for `Event::PersistDone`.
     pub took_ms: u64,
-    /// Bytes written.
+    /// The number of bytes written.
     pub bytes: u64,
 }
 
-/// The log, open for appending.
+/// The on-disk log, open for appending.
 #[derive(Debug)]
 pub struct LogStore {
     dir: PathBuf,
-    /// Held for the lock's sake.
+    /// The lock file, kept open to hold the lock.
     _lock: File,
     segment: Option<Segment>,
     number: u64,
-    /// A batch was refused: nothing is written behind it.
+    /// `true` if a write has failed. All later batches are rejected.
     has_failed: bool,
     restores: u64,
 }
@@ -174,17 +165,16 @@ pub struct LogStore {
 struct Segment {
     file: File,
     path: PathBuf,
-    /// Where the next frame goes.
+    /// The offset of the next frame.
     end: u64,
-    /// All before this is on disk.
+    /// The offset up to which the file is synced.
     synced: u64,
-    /// All before this has space.
+    /// The offset up to which space is preallocated.
     reserved: u64,
 }
 
 impl LogStore {
-    /// Opens the log below a directory (`/var/lib/pacemaker/cib`), and repairs what a power loss
-    /// left half written.
+    /// Opens the log below `dir` (normally `/var/lib/pacemaker/cib`) and truncates any torn write.
     pub fn open(dir: &Path) -> Result<(Self, Recovered), OpenError> {
         let dir = dir.join("raft");
         let io = |what, path: &Path| {
@@ -196,7 +186,7 @@ impl LogStore {
         let lock = lock(&dir)?;
         let (numbers, leftovers) = list(&dir).map_err(io("read the directory", &dir))?;
         for leftover in leftovers {
-            // A file that was not renamed was never part of the log.
+            // A temporary file that was never renamed is not part of the log.
             std::fs::remove_file(&leftover).map_err(io("remove", &leftover))?;
         }
         let mut store =
@@ -231,15 +221,17 @@ impl LogStore {
             OpenError::Damaged { path: path.clone(), dir: self.dir.clone(), offset, what }
         })?;
         let torn = torn_bytes.map(|bytes| TornTail { path: path.clone(), offset: end, bytes });
-        // Also removes reserved space, which is reserved again when needed.
+        // This also releases preallocated space, which is allocated again when needed.
         file.set_len(end).map_err(io("shorten"))?;
         file.sync_all().map_err(io("sync"))?;
         self.segment = Some(Segment { file, path, end, synced: end, reserved: end });
         Ok(Recovered { state: Some(state), torn })
     }
 
-    /// Writes one batch and, with `sync`, waits until it is on disk. After an error nothing of the
-    /// batch is kept, and no later one is taken until the log is opened again.
+    /// Writes one batch and, if `sync` is `true`, waits until it is on disk.
+    ///
+    /// After an error, no part of the batch is kept, and all later batches are rejected until the
+    /// log is reopened.
     pub fn append(&mut self, records: &[Record], sync: bool) -> Result<Written, AppendError> {
         if self.has_failed {
             let path = self.segment.as_ref().map_or(self.dir.clone(), |s| s.path.clone());
@@ -250,7 +242,7 @@ impl LogStore {
         written
     }
 
-    /// Writes the log again from its open file if somebody has deleted it.
+    /// Recreates the log file from the open descriptor if the file has been deleted.
     pub fn restore(&mut self) -> Result<(), AppendError> {
         let is_deleted = |segment: &&mut Segment| matches!(segment.path.try_exists(), Ok(false));
         let Some(segment) = self.segment.as_mut().filter(is_deleted) else { return Ok(()) };
@@ -266,7 +258,8 @@ impl LogStore {
         segment.file =
             written.map_err(|source| refused("write again", segment.path.clone(), source))?;
         (segment.synced, segment.reserved) = (segment.end, segment.end);
-        // The old lock is still held if only the file was deleted.
+        // Locking fails if only the log file was deleted, because this process still holds the old
+        // lock.
         if let Ok(lock) = lock(dir) {
             self._lock = lock;
         }
@@ -276,7 +269,7 @@ impl LogStore {
         Ok(())
     }
 
-    /// Returns how often the log was written again after it had been deleted.
+    /// Returns how many times the log file was recreated after being deleted.
     pub fn restores(&self) -> u64 {
         self.restores
     }
@@ -302,14 +295,15 @@ impl LogStore {
         let len = frame.len() as u64;
         segment.reserve(segment.end + len);
         if let Err(source) = segment.file.write_all_at(&frame, segment.end) {
-            // Half a frame that cannot be removed now is cut off at the next start.
+            // If this fails too, the partial frame is truncated at the next start.
             drop(segment.file.set_len(segment.end));
             return Err(refused("write to", segment.path.clone(), source));
         }
         segment.end += len;
         if sync {
             if let Err(source) = segment.file.sync_data() {
-                // The kernel may take for written what it could not write, and show it to the next incarnation.
+                // After a failed sync, the kernel may mark unwritten pages as clean. Drop them from
+                // the cache so that the next incarnation does not read them.
                 let forget = PosixFadviseAdvice::POSIX_FADV_DONTNEED;
                 posix_fadvise(&segment.file, 0, 0, forget).ok();
                 return Err(refused("sync", segment.path.clone(), source));
@@ -319,7 +313,7 @@ impl LogStore {
         Ok(len)
     }
 
-    /// Begins a new file with a complete state.
+    /// Starts a new log file with a batch that contains a complete state.
     fn begin(&mut self, records: &[Record]) -> Result<u64, AppendError> {
         let number = self.number + 1;
         let path = self.path(number);
@@ -332,12 +326,13 @@ impl LogStore {
         let file = match written {
             Ok(file) => file,
             Err(source) => {
-                // What cannot be removed now is removed at the next start.
+                // If this fails, the file is removed at the next start.
                 drop(std::fs::remove_file(&temporary));
                 return Err(refused("write", temporary, source));
             }
         };
-        // From here on the new file is the newest: whether its name is on disk is not to be doubted.
+        // The rename has made the new file the newest, so switch to it even if the directory sync
+        // fails.
         let old = self.segment.take();
         let end = frame.len() as u64;
         self.number = number;
@@ -352,18 +347,20 @@ impl LogStore {
         Ok(end)
     }
 
-    /// Tells whether there is room for so much again, after a batch was refused for want of it. What
-    /// is free may not be ours (quotas, blocks for root), so a file of that size is written.
+    /// Returns `true` if `bytes` can be written to the log's file system.
+    ///
+    /// Writes a test file, because quotas and reserved blocks make the reported free space
+    /// unreliable.
     pub fn has_room_for(&self, bytes: u64) -> bool {
         let path = self.dir.join("room.tmp");
         let mut filler = io::repeat(0).take(bytes);
         let written = File::create(&path).and_then(|mut file| io::copy(&mut filler, &mut file));
-        // what cannot be removed now is removed at the next start
+        // If this fails, the file is removed at the next start.
         drop(std::fs::remove_file(&path));
         written.is_ok()
     }
 
-    /// Keeps the present file under another name.
+    /// Hard-links the current log file into the archive directory.
     fn archive(&mut self, name: &str) -> Result<(), AppendError> {
         let Some(segment) = &self.segment else { return Ok(()) };
         let dir = self.dir.join("archive");
@@ -372,7 +369,7 @@ impl LogStore {
         let path = dir.join(format!("{:016}-{name}", self.number));
         let kept = files::make_directory(&dir, 0o700, Owner::Writer)
             .and_then(|()| match std::fs::hard_link(&segment.path, &path) {
-                // A batch that is tried again.
+                // The link already exists if the batch is being retried.
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
                 outcome => outcome,
             })
@@ -402,7 +399,8 @@ impl LogStore {
 }
 
 impl Segment {
-    /// Reserves space up to an offset and some more; without it, syncs are only slower.
+    /// Preallocates space up to the offset `needed`, plus a margin. A failure is ignored because it
+    /// only makes syncs slower.
     fn reserve(&mut self, needed: u64) {
         if needed <= self.reserved {
             return;
@@ -442,7 +440,7 @@ fn lock(dir: &Path) -> Result<File, OpenError> {
     }
 }
 
-/// Returns the numbers of the log's files, and the files that were never finished.
+/// Returns the sorted numbers of the log files and the paths of leftover temporary files.
 fn list(dir: &Path) -> io::Result<(Vec<u64>, Vec<PathBuf>)> {
     let (mut numbers, mut leftovers) = (Vec::new(), Vec::new());
     for entry in std::fs::read_dir(dir)? {
@@ -461,7 +459,7 @@ fn list(dir: &Path) -> io::Result<(Vec<u64>, Vec<PathBuf>)> {
 
 fn write_new(path: &Path, bytes: &[u8]) -> io::Result<File> {
     let mut options = OpenOptions::new();
-    // the configuration is in it, and so passwords are
+    // Use mode 0600, because the CIB may contain passwords.
     let mut file =
         options.mode(0o600).read(true).write(true).create(true).truncate(true).open(path)?;
     file.write_all(bytes)?;
@@ -472,26 +470,26 @@ fn write_new(path: &Path, bytes: &[u8]) -> io::Result<File> {
 #[derive(Debug)]
 struct Frame {
     records: Vec<Record>,
-    /// How far the file was synced when this frame was written.
+    /// The synced length of the file when this frame was written.
     synced: u64,
     end: usize,
 }
 
-/// Several records as one message.
+/// The payload of a frame.
 #[derive(Clone, PartialEq, prost::Message)]
 struct Batch {
     #[prost(message, repeated, tag = "1")]
     records: Vec<Record>,
 }
 
-/// Returns how many bytes a batch takes on disk, within a few.
+/// Returns the approximate size of a batch on disk, in bytes.
 pub fn size_of(records: &[Record]) -> u64 {
     records.iter().map(|record| record.encoded_len() as u64).sum()
 }
 
 /// Encodes a batch as a frame. `synced` is the length of the file that is known to be on disk.
 pub fn frame(records: &[Record], synced: u64) -> Vec<u8> {
-    // The archive has happened by the time the frame is read.
+    // Archive records are executed before the write, so they need not be stored.
     let kept = |record: &&Record| !matches!(record.kind, Some(Kind::Archive(_)));
     let batch = Batch { records: records.iter().filter(kept).cloned().collect() };
     let payload = batch.encode_to_vec();
@@ -517,12 +515,12 @@ pub struct Replayed {
     pub torn_bytes: Option<u64>,
 }
 
-/// Damage in the part of a log file that was synced.
+/// Corruption in the synced part of a log file.
 #[derive(Debug)]
 pub struct Damage {
     /// The offset of the bad frame.
     pub offset: u64,
-    /// The defect of the frame.
+    /// A description of the defect.
     pub what: String,
 }
 
@@ -541,7 +539,7 @@ pub fn replay(bytes: &[u8]) -> Result<Replayed, Damage> {
                 at = frame.end;
             }
             Ok(None) => break None,
-            // The first frame was synced before the file got its name.
+            // The first frame is synced before the file is renamed, so it cannot be torn.
             Err(what) if at == 0 || is_called_synced(bytes, at) => {
                 return Err(damaged(at, what.to_owned()));
             }
@@ -555,7 +553,8 @@ pub fn replay(bytes: &[u8]) -> Result<Replayed, Damage> {
     Ok(Replayed { state, end: at as u64, torn_bytes })
 }
 
-/// Reads the frame at an offset; `None` at a clean end (nothing, or reserved space).
+/// Reads the frame at offset `at`. Returns `None` at the end of the file or if only preallocated
+/// zeros follow.
 fn read_frame(bytes: &[u8], at: usize) -> Result<Option<Frame>, &'static str> {
     let rest = bytes.get(at..).unwrap_or_default();
     if rest.iter().all(|byte| *byte == 0) {
@@ -584,7 +583,7 @@ fn read_frame(bytes: &[u8], at: usize) -> Result<Option<Frame>, &'static str> {
     Ok(Some(Frame { records: batch.records, synced, end: at + end }))
 }
 
-/// Tells whether a good frame after a bad place says that the place was on disk.
+/// Returns `true` if a later valid frame shows that the offset `bad` had been synced.
 fn is_called_synced(bytes: &[u8], bad: usize) -> bool {
     let magic = MAGIC.to_le_bytes();
     let mut at = bad + 1;

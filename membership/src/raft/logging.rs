@@ -1,4 +1,4 @@
-//! Passes what raft has to say (slog) on to tracing, under the target `raft`.
+//! Forwards the `raft` crate's `slog` output to `tracing`, with the target `raft`.
 
 use std::fmt::Write as _;
 
@@ -37,8 +37,7 @@ impl slog::Drain for ToTracing {
             }
             fields.0
         };
-        // Raft's information is about its own machinery: one level down, to leave the log's lines
-        // to decisions.
+        // Raft's info messages describe its internals, so lower them by one level.
         match record.level() {
             slog::Level::Critical | slog::Level::Error => {
                 tracing::error!(target: "raft", "{}", text());

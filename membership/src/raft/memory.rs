@@ -1,4 +1,5 @@
-//! The log in memory, as raft reads it. What is on disk follows by the records.
+//! The in-memory log that implements raft's `Storage` trait. Changes are written to disk
+//! separately, as records.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,37 +11,40 @@ use raft::{GetEntriesContext, Storage, StorageError};
 use super::convert;
 use super::record::{Base, Hard, Snapshot, Voters};
 
-/// Entries kept before a snapshot, so that a follower that was away shortly needs no snapshot.
+/// The maximum number of entries kept from before the snapshot, so that a briefly absent follower
+/// needs no snapshot.
 const TRAIL_ENTRIES: usize = 256;
-/// And their size: a snapshot is cheaper than a longer trail.
+/// The maximum total size of the entries kept from before the snapshot. Beyond this, sending a
+/// snapshot is cheaper.
 const TRAIL_BYTES: usize = 1 << 20;
 
-/// The log: entries from `start` on, and a snapshot that covers all up to its index.
+/// The entries after `start_index` and the latest snapshot.
 #[derive(Debug, Default)]
 pub(super) struct MemoryLog {
     hard: eraftpb::HardState,
-    /// The configuration raft is (re)started with: that of the last applied entry.
+    /// The configuration that raft starts with, as of the last applied entry.
     conf: eraftpb::ConfState,
     start_index: u64,
     start_term: u64,
     entries: VecDeque<eraftpb::Entry>,
-    /// Bytes of `entries` after the snapshot.
+    /// The total size of the entries after the snapshot.
     bytes: usize,
     snapshot: Snapshot,
-    /// The entry that last took a node in: an older snapshot may know it under its former part.
+    /// The index of the entry that last added each node. An older snapshot may list the node in an
+    /// outdated role.
     taken_in: BTreeMap<u64, u64>,
-    /// Raft asked for a snapshot that is not there yet.
+    /// `true` if raft has requested a snapshot that does not exist yet.
     wanted: AtomicBool,
 }
 
 fn size(entry: &eraftpb::Entry) -> usize {
-    // What an entry costs besides its bytes, about.
+    // The approximate size of an entry's fixed fields.
     const OVERHEAD: usize = 32;
     entry.data.len() + entry.context.len() + OVERHEAD
 }
 
 impl MemoryLog {
-    /// Reads a durable state back.
+    /// Creates the log from its on-disk state.
     pub(super) fn new(base: Base) -> Self {
         let snapshot = base.snapshot.unwrap_or_default();
         let mut hard = convert::hard_from_record(&base.hard.unwrap_or_default());
@@ -61,8 +65,9 @@ impl MemoryLog {
         log
     }
 
-    /// Counts all as committed that a sole voter has on disk: nobody else was needed for it. Without
-    /// this a lone node would show an older document until it leads again, and weigh too little
+    /// Marks entries as committed if they were written while this node was the only voter.
+    ///
+    /// Otherwise a lone node would show an old CIB until it leads again, and could wrongly lose
     /// against a diverged peer.
     pub(super) fn commit_as_sole_voter(&mut self, me: u64) {
         let mut voters: BTreeSet<u64> = self.conf.voters.iter().copied().collect();
@@ -93,7 +98,7 @@ impl MemoryLog {
         self.hard.commit = commit;
     }
 
-    /// Returns the whole state for the disk.
+    /// Returns the complete state for writing to disk.
     pub(super) fn base(&self, store: u64, blank: bool) -> Base {
         Base {
             hard: Some(convert::hard_to_record(&self.hard)),
@@ -124,12 +129,12 @@ impl MemoryLog {
         self.snapshot.index
     }
 
-    /// Returns entries and bytes since the snapshot.
+    /// Returns the number and total size of the entries after the snapshot.
     pub(super) fn since_snapshot(&self) -> (u64, usize) {
         (self.last().saturating_sub(self.snapshot.index), self.bytes)
     }
 
-    /// Returns whether raft asked for a snapshot since the last call.
+    /// Returns `true` if raft has requested a snapshot since the last call.
     pub(super) fn take_wanted(&self) -> bool {
         self.wanted.swap(false, Ordering::Relaxed)
     }
@@ -143,12 +148,12 @@ impl MemoryLog {
         self.conf = conf;
     }
 
-    /// Notes that an entry takes a node in.
+    /// Records that the entry at `index` adds `node` to the log.
     pub(super) fn take_in(&mut self, node: u64, index: u64) {
         self.taken_in.insert(node, index);
     }
 
-    /// Appends entries; those at or after the first one's index were void.
+    /// Appends entries, replacing any existing entries at or after the first new index.
     pub(super) fn append(&mut self, entries: &[eraftpb::Entry]) {
         let Some(first) = entries.first() else { return };
         let keep = first.index.saturating_sub(self.start_index + 1);
@@ -160,7 +165,7 @@ impl MemoryLog {
         self.entries.extend(entries.iter().cloned());
     }
 
-    /// Replaces everything by a leader's snapshot.
+    /// Replaces the whole log with a snapshot from the leader.
     pub(super) fn install(&mut self, snapshot: Snapshot) {
         self.entries.clear();
         self.bytes = 0;
@@ -170,7 +175,7 @@ impl MemoryLog {
         self.snapshot = snapshot;
     }
 
-    /// Takes a snapshot of the own state and drops the entries nobody will ask for.
+    /// Stores a local snapshot and discards the entries before it, except for a short trail.
     pub(super) fn compact(&mut self, snapshot: Snapshot) {
         self.snapshot = snapshot;
         self.count_bytes();
@@ -228,7 +233,7 @@ impl Storage for MemoryLog {
         if to > self.entries.len() {
             return Err(raft::Error::Store(StorageError::Unavailable));
         }
-        // At least one entry, however large, else as many as fit.
+        // Return as many entries as fit, but always at least one.
         let max = max_size.into().unwrap_or(u64::MAX);
         let mut total = 0_u64;
         let fits = |entry: &&eraftpb::Entry| {
@@ -259,7 +264,7 @@ impl Storage for MemoryLog {
     }
 
     fn snapshot(&self, request_index: u64, to: u64) -> raft::Result<eraftpb::Snapshot> {
-        // A snapshot from before the receiver was taken in would be refused by it.
+        // The receiver would reject a snapshot from before it was added.
         let voters = self.snapshot_voters();
         let knows = voters.voters.contains(&to) || voters.learners.contains(&to);
         let least = self.taken_in.get(&to).copied().unwrap_or(1).max(request_index);

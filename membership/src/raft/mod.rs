@@ -1,7 +1,8 @@
-//! The replicated log: entries are bytes, generations and lineage are ours, the rest is raft's.
+//! The replicated log, built on raft and extended with generations and lineages. Entries are opaque
+//! bytes.
 //!
-//! The only module tree that knows the `raft` crate. `Consensus` is sans-io: events in, effects
-//! out. `log_store` is the shell that keeps its records on disk.
+//! Only this module and its children use the `raft` crate. `Consensus` is the state machine and
+//! performs no I/O. `log_store` stores its records on disk.
 //!
 //! ```text
 //! let (store, recovered) = LogStore::open(dir)?;          // recovered.torn: log it

@@ -1,5 +1,8 @@
-//! Sessions with peers: every message carries both incarnations and sessions, so that nothing old counts;
-//! a session begins with a handshake that compares lineages and decides who gives way.
+//! Sessions between the nodes of the replicated log.
+//!
+//! Every message carries the incarnation and session number of both nodes, so that stale messages
+//! are ignored. A session begins with a handshake that compares lineages and decides whether one
+//! node must discard its log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,14 +18,14 @@ use super::record::{Ancestor, Context};
 use super::recovery::Inquiry;
 use super::screening;
 
-/// Milliseconds between greetings to a member that has not answered.
+/// The interval between greetings to a member that has not responded, in milliseconds.
 const GREET_MS: u64 = 100;
-/// Milliseconds between answers to messages of a session that is over.
+/// The minimum interval between responses to messages from a stale session, in milliseconds.
 const ANSWER_MS: u64 = 20;
-/// A larger message is no message: the largest entry, and room for a document beside it.
+/// The maximum packet size, with room for the largest entry and a CIB.
 const PACKET_BYTES_MAX: usize = 3 * super::consensus::ENTRY_BYTES_MAX;
 
-/// One side of a session: an incarnation and a number in it.
+/// The identity of one end of a session: an incarnation and a session number.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub(super) struct Token {
     #[prost(uint64, tag = "1")]
@@ -35,12 +38,13 @@ pub(super) struct Token {
 pub(super) struct Packet {
     #[prost(message, optional, tag = "1")]
     pub(super) from: Option<Token>,
-    /// The receiver's token as the sender knows it; in a greeting, the proof that it is fresh.
+    /// The receiver's token as known to the sender. In a greeting, it proves that the greeting is
+    /// fresh.
     #[prost(message, optional, tag = "2")]
     pub(super) to: Option<Token>,
     #[prost(oneof = "Body", tags = "3, 4, 6")]
     pub(super) body: Option<Body>,
-    /// Names the lineage the session began with.
+    /// The digest of the lineage under which the session began.
     #[prost(fixed64, tag = "5")]
     pub(super) lineage: u64,
 }
@@ -55,16 +59,16 @@ pub(super) enum Body {
     Inquiry(Inquiry),
 }
 
-/// Who I am, as far as lineages go.
+/// The handshake message, which describes the sender's log.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Greeting {
-    /// Empty = an empty store.
+    /// The sender's lineage, or empty if its store is empty.
     #[prost(message, repeated, tag = "1")]
     pub(super) lineage: Vec<Ancestor>,
-    /// Taken into the lineage, without its state yet.
+    /// `true` if the sender has adopted the lineage but has not received a snapshot yet.
     #[prost(bool, tag = "2")]
     pub(super) blank: bool,
-    /// Born, and nothing happened since.
+    /// `true` if the sender's log has not changed since it was created.
     #[prost(bool, tag = "3")]
     pub(super) untouched: bool,
     #[prost(uint64, tag = "4")]
@@ -75,42 +79,43 @@ pub(super) struct Greeting {
     pub(super) epoch: u64,
     #[prost(uint64, tag = "7")]
     pub(super) writes: u64,
-    /// The sender has a session with the receiver and needs no answer.
+    /// `true` if the sender already has a session with the receiver and needs no response.
     #[prost(bool, tag = "8")]
     has_session: bool,
-    /// What the sender has from before there was a log.
+    /// The version of a CIB that the sender had before the log existed.
     #[prost(message, optional, tag = "9")]
     offer: Option<Offer>,
 }
 
-/// What this core knows of the copy of the log that another node has.
+/// The session state for one peer.
 #[derive(Debug, Default)]
 pub(super) struct Replica {
-    /// My number of the present session with it; another one whenever it was lost.
+    /// The local session number for this peer. It changes whenever the session is lost.
     session: u64,
-    /// Its side of an established session.
+    /// The peer's token, if a session is established.
     pub(super) theirs: Option<Token>,
-    /// The lineage the session began with.
+    /// The digest of the lineage under which the session began.
     pub(super) lineage: u64,
-    /// Its latest greeting that was proven fresh, and under which token.
+    /// The peer's latest fresh greeting and the token that it came with.
     heard: Option<(Token, Greeting)>,
-    /// A handshake succeeded at the present lineage in this incarnation.
+    /// `true` if this incarnation has completed a handshake with the peer under the current
+    /// lineage.
     pub(super) met: bool,
     greeted: Option<Monotonic>,
 }
 
 impl Replica {
-    /// Tells whether a session is established.
+    /// Returns `true` if a session is established.
     pub(super) fn is_usable(&self) -> bool {
         self.theirs.is_some()
     }
 
-    /// Returns its latest greeting, if it is of the established session or of none yet.
+    /// Returns the peer's latest greeting since the last session was lost.
     pub(super) fn greeting(&self) -> Option<&Greeting> {
         self.heard.as_ref().map(|(_, greeting)| greeting)
     }
 
-    /// Returns the incarnation it greeted from.
+    /// Returns the peer's incarnation according to its latest greeting.
     pub(super) fn incarnation(&self) -> Option<u64> {
         self.heard.as_ref().map(|(token, _)| token.incarnation)
     }
@@ -134,7 +139,8 @@ impl Consensus {
         Token { incarnation, session: self.peer(peer).session }
     }
 
-    /// The members changed: sessions with the lost ones are over, new ones are greeted.
+    /// Applies a new membership view: ends the sessions with lost or restarted members and greets
+    /// new ones.
     pub(super) fn change_view(&mut self, view: View, out: &mut Vec<Effect>) {
         let me = self.config.node;
         let before = std::mem::replace(&mut self.view, view);
@@ -154,7 +160,7 @@ impl Consensus {
             if life.is_some_and(|life| life < incarnation) {
                 self.lose_peer(node);
                 if self.known_leader() == Some(node) {
-                    // It starts as a follower like everybody.
+                    // A restarted leader comes back as a follower.
                     self.forget_leader();
                 }
             }
@@ -165,7 +171,7 @@ impl Consensus {
         self.forget_lost_leader();
     }
 
-    /// Ends the session with a peer; what is under way from it is void.
+    /// Ends the session with a peer, which invalidates its messages in flight.
     fn lose_peer(&mut self, node: NodeId) {
         self.peer(node).lose();
         self.heard.remove(&node);
@@ -177,7 +183,7 @@ impl Consensus {
         }
     }
 
-    /// Ends all sessions: this node is not what its peers knew.
+    /// Ends all sessions because this node's log has been replaced.
     pub(super) fn lose_all(&mut self) {
         for peer in self.peers.values_mut() {
             peer.lose();
@@ -196,7 +202,7 @@ impl Consensus {
         }
     }
 
-    /// Greets all members that are not known yet.
+    /// Sends a greeting to every other member of the view.
     pub(super) fn greet_all(&mut self, out: &mut Vec<Effect>) {
         let me = self.config.node;
         let members: Vec<NodeId> = self.view.members.keys().copied().collect();
@@ -205,7 +211,7 @@ impl Consensus {
         }
     }
 
-    /// Greets those again who have not answered for a while.
+    /// Resends the greeting to members that still have no session.
     pub(super) fn greet_again(&mut self, out: &mut Vec<Effect>) {
         let (me, now) = (self.config.node, self.now);
         let members: Vec<NodeId> = self.view.members.keys().copied().collect();
@@ -221,7 +227,8 @@ impl Consensus {
 
     fn greet(&mut self, to: NodeId, echo: Option<Token>, out: &mut Vec<Effect>) {
         if self.condemned.contains(&to) || self.replacing.is_some() {
-            // Half-way between two lineages there is nothing true to say.
+            // While the log is being replaced, neither the old nor the new lineage can be
+            // announced.
             return;
         }
         let greeting = Greeting {
@@ -246,13 +253,14 @@ impl Consensus {
         out.push(Effect::Send { to, bytes: packet.encode_to_vec(), snapshot: false });
     }
 
-    /// Wraps one of raft's messages for a peer, if a session with it allows that.
+    /// Wraps a raft message in a packet. Returns `None` if there is no usable session with the
+    /// peer.
     pub(super) fn seal_raft(&mut self, to: NodeId, message: &eraftpb::Message) -> Option<Vec<u8>> {
         let from = self.my_token(to);
         let peer = self.peers.get(&to)?;
         let theirs = peer.theirs?;
         if self.is_foreign_store(to) {
-            // Raft counts on what the old store had.
+            // The peer has a new store, but raft still tracks the progress of the old one.
             return None;
         }
         let packet = Packet {
@@ -264,7 +272,8 @@ impl Consensus {
         Some(packet.encode_to_vec())
     }
 
-    /// Tells whether a node came back with another store than it was taken in with.
+    /// Returns `true` if a node has a blank store other than the one it was added with, for example
+    /// after a disk wipe.
     pub(super) fn is_foreign_store(&self, node: NodeId) -> bool {
         let greeting = self.peers.get(&node).and_then(Replica::greeting);
         greeting.is_some_and(|greeting| {
@@ -272,16 +281,17 @@ impl Consensus {
         })
     }
 
-    /// Tells whether a voter is here with its part of the log: without that it votes for nobody.
+    /// Returns `true` if a node is present and still has its copy of the log, which it needs to
+    /// vote.
     pub(super) fn can_vote(&self, node: NodeId) -> bool {
         self.is_here(node) && !self.is_foreign_store(node)
     }
 
-    /// Takes in what a peer's core sent.
+    /// Processes a packet from a peer.
     pub(super) fn receive(&mut self, from: NodeId, bytes: &[u8], out: &mut Vec<Effect>) {
         let is_peer = from != self.config.node && self.is_here(from);
         if !is_peer || self.condemned.contains(&from) || self.replacing.is_some() {
-            // Who is not in the view is lost: what it says is void until it is back.
+            // Ignore nodes outside the view, which count as lost until they rejoin.
             return;
         }
         let packet = Some(bytes).filter(|bytes| bytes.len() <= PACKET_BYTES_MAX);
@@ -309,7 +319,8 @@ impl Consensus {
         }
     }
 
-    /// Tells whether a packet belongs to the present session; who does not know it is greeted anew.
+    /// Returns `true` if a packet belongs to the current session. Otherwise, greets the sender to
+    /// start a new session.
     fn is_of_session(
         &mut self,
         from: NodeId,
@@ -340,7 +351,7 @@ impl Consensus {
     ) {
         let mine = self.my_token(from);
         if echo != Some(mine) {
-            // Not proven fresh: let it prove it.
+            // The greeting may be stale. Reply with this node's token for the peer to echo.
             self.greet(from, Some(token), out);
             return;
         }
@@ -358,7 +369,7 @@ impl Consensus {
         match lineage::relate(&self.own.lineage, &greeting.lineage) {
             Relation::Equal => self.establish(from, token, !greeting.has_session, out),
             Relation::Behind if greeting.blank && !self.blank => {
-                // It knows of the newer lineage, but has nothing of it: whoever has is awaited.
+                // The peer has the newer lineage but no data, so wait for a node that has the data.
                 self.greet_if(is_new, from, token, out);
             }
             Relation::Behind => self.give_way(greeting.lineage, from, ResetReason::Stale, out),
@@ -382,10 +393,11 @@ impl Consensus {
         }
     }
 
-    /// A peer knows of a generation that this node made by a change of who votes, and that this node
-    /// lost sight of when it started again: it was committed, and the log still holds it.
+    /// Commits a generation that this node created but forgot in a restart, if a peer's lineage
+    /// shows that it was committed.
     ///
-    /// To give way to the peer would leave the generation without its only voter.
+    /// The entry is still in the local log. Discarding the log in favor of the peer would leave the
+    /// generation without its only voter.
     fn recall(&mut self, theirs: &[Ancestor], out: &mut Vec<Effect>) {
         let known = self.own.lineage.len();
         let mine = theirs.starts_with(&self.own.lineage).then(|| theirs.get(known)).flatten();
@@ -414,8 +426,10 @@ impl Consensus {
         }
     }
 
-    /// Decides between two lineages that both went on. Weights never fall, so both sides cannot
-    /// find theirs the lighter one; whoever holds nothing gives way.
+    /// Returns `true` if this node's lineage loses against a diverged peer's.
+    ///
+    /// A node without data loses. Otherwise the weights decide. Weights never decrease, so the two
+    /// nodes cannot both lose.
     fn loses(&self, from: NodeId, theirs: &Greeting, fork: usize) -> bool {
         let holds =
             |blank: bool, untouched: bool| u8::from(!blank) + u8::from(!blank && !untouched);
@@ -439,14 +453,14 @@ impl Consensus {
         other.wins(&mine)
     }
 
-    /// The handshake is complete: both are of one lineage.
+    /// Completes the handshake with a peer that has the same lineage.
     fn establish(&mut self, from: NodeId, token: Token, must_answer: bool, out: &mut Vec<Effect>) {
         let digest = lineage::digest(&self.own.lineage);
         let peer = self.peer(from);
         peer.met = true;
         if peer.theirs == Some(token) {
             if must_answer {
-                // The greeting that would have completed it was lost.
+                // The previous response was lost, so resend it.
                 self.greet(from, Some(token), out);
             }
             return;
@@ -455,7 +469,7 @@ impl Consensus {
         peer.theirs = Some(token);
         peer.lineage = digest;
         if let Some(raw) = &mut self.raw {
-            // What was under way in an earlier session is lost.
+            // Messages in flight in an earlier session are lost.
             raw.report_unreachable(u64::from(from.0));
         }
         if self.snapshots_sent.contains_key(&from) {
@@ -467,7 +481,7 @@ impl Consensus {
         self.greet(from, Some(token), out);
     }
 
-    /// One of the two has an empty store.
+    /// Handles a greeting when at least one of the two stores is empty.
     fn meet_empty(
         &mut self,
         from: NodeId,
@@ -483,7 +497,8 @@ impl Consensus {
         let first = greeting.lineage.first();
         let witnessed = first.and_then(|a| a.witnesses.get(&me.0));
         if greeting.lineage.len() == 1 && witnessed == Some(&self.config.incarnation.0) {
-            // It counted this very incarnation, which has promised nothing to anybody yet.
+            // The peer created the log with this incarnation as a witness. This node has made no
+            // promises yet, so it can create the same log.
             let witnesses = first.map(|a| a.witnesses.clone()).unwrap_or_default();
             self.be_born(witnesses, out);
         } else if !greeting.untouched && !greeting.blank {
@@ -492,7 +507,7 @@ impl Consensus {
         }
     }
 
-    /// Gives one of raft's messages to raft, unless it could not be true.
+    /// Validates a raft message and passes it to raft.
     pub(super) fn step_raft(&mut self, from: NodeId, bytes: &[u8], out: &mut Vec<Effect>) {
         use eraftpb::MessageType as Kind;
         let message = eraftpb::Message::decode(bytes).ok().filter(screening::is_well_formed);
@@ -507,7 +522,7 @@ impl Consensus {
         let kind = message.get_msg_type();
         let is_vote = matches!(kind, Kind::MsgRequestVote | Kind::MsgRequestPreVote);
         if is_vote && self.known_leader() == Some(from) {
-            // Who asks for votes does not lead.
+            // A node that requests votes is no longer the leader.
             self.forget_leader();
         }
         let last = self.last_index();
@@ -521,7 +536,7 @@ impl Consensus {
             Kind::MsgRequestVote | Kind::MsgRequestPreVote => !blank,
             Kind::MsgAppend => !(blank && message.index == 0),
             Kind::MsgSnapshot => is_for_me(&message, self.config.node, blank),
-            // Applying and counting a snapshot are two steps; no campaign between them.
+            // Do not campaign between applying a snapshot and reporting it to raft as applied.
             Kind::MsgTimeoutNow => !blank && own_index <= raw.raft.raft_log.applied(),
             Kind::MsgPropose
             | Kind::MsgTransferLeader
@@ -538,14 +553,15 @@ impl Consensus {
         }
     }
 
-    /// Returns the version of the configuration that a peer has from before there was a log; `None`
-    /// while it has not greeted.
+    /// Returns the version of the CIB that a peer had before the log existed. The outer `None`
+    /// means that no greeting has arrived yet.
     pub fn offer_of(&self, node: NodeId) -> Option<Option<Offer>> {
         let greeting = self.peers.get(&node).and_then(Replica::greeting);
         greeting.map(|greeting| greeting.offer)
     }
 
-    /// Returns the nodes of the nodelist that a birth without a mark waits for.
+    /// Returns the listed nodes that are not yet present with an empty store. Without the setup
+    /// marker, creating the log waits for them.
     pub(super) fn birth_waits_for(&self) -> BTreeSet<NodeId> {
         let me = self.config.node;
         let ready = |node: &NodeId| {
@@ -556,7 +572,7 @@ impl Consensus {
         others.filter(|node| !ready(node)).copied().collect()
     }
 
-    /// Returns the incarnations of all that are present and empty, once that is the whole nodelist.
+    /// Returns the incarnations of all listed nodes, if they are all present with empty stores.
     pub(super) fn birth_witnesses(&self) -> Option<BTreeMap<u32, u64>> {
         if !self.is_listed() || !self.birth_waits_for().is_empty() {
             return None;
@@ -571,8 +587,10 @@ impl Consensus {
         self.config.nodelist.iter().map(life).collect()
     }
 
-    /// Tells whether this node's birth came to nothing: all others are here, none went on, and one
-    /// that is empty was not counted in this incarnation.
+    /// Returns `true` if the creation of this node's log can never complete.
+    ///
+    /// This is the case if all nodes are present, none has used the log, and an empty node is not
+    /// in the incarnation recorded at creation.
     pub(super) fn is_stillborn(&self) -> bool {
         let me = self.config.node;
         if !self.is_untouched() || self.config.nodelist.is_empty() {
@@ -595,7 +613,8 @@ impl Consensus {
     }
 }
 
-/// Tells whether a snapshot knows its receiver; a blank store takes it as a learner only.
+/// Returns `true` if a snapshot is readable and lists this node. A blank store accepts it only as a
+/// learner.
 fn is_for_me(message: &eraftpb::Message, me: NodeId, blank: bool) -> bool {
     let me = u64::from(me.0);
     let Some(snapshot) = &message.snapshot else { return false };

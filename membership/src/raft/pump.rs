@@ -1,5 +1,5 @@
-//! What raft has ready: batches for the disk, messages for peers, entries to apply. And what the
-//! disk answers.
+//! Processes raft's `Ready` output (disk batches, outgoing messages and committed entries) and disk
+//! completions.
 
 use model::{NodeId, Term};
 use prost::Message as _;
@@ -11,17 +11,21 @@ use super::convert;
 use super::event::{Effect, Rejection, RequestId};
 use super::record::{Context, Record, Snapshot};
 
-/// Batches that may wait for the disk; beyond it raft waits too, and takes no more memory.
+/// The maximum number of pending disk batches. At the limit, raft's output is not drained, which
+/// bounds memory use.
 const IN_FLIGHT_MAX: usize = 128;
-/// Milliseconds between two heartbeat responses of a follower whose disk is busy. Each response may
-/// make the leader send its entries again, so not every heartbeat gets one.
+/// The minimum interval between heartbeat responses while a follower's disk is busy, in
+/// milliseconds. Each response may make the leader resend its entries.
 const BUSY_RESPONSE_MS: u64 = 500;
-/// A disk that needs longer for one write counts as hung, and its node stops responding. If a majority
-/// does so, the leader steps down, which ends all changes that wait for a commit.
+/// The write duration after which a disk counts as hung and its node stops responding, in
+/// milliseconds.
+///
+/// If a majority stops responding, the leader steps down, which ends all requests that wait for a
+/// commit.
 const DISK_HUNG_MS: u64 = 15_000;
 
 impl Consensus {
-    /// Hands a batch to the disk and returns its number.
+    /// Emits a batch for writing to disk and returns its sequence number.
     pub(super) fn persist(
         &mut self,
         records: Vec<Record>,
@@ -33,7 +37,7 @@ impl Consensus {
         self.seq
     }
 
-    /// Takes all that raft has ready.
+    /// Drains raft's `Ready` output.
     pub(super) fn pump(&mut self, out: &mut Vec<Effect>) {
         while self.in_flight.len() < IN_FLIGHT_MAX {
             let Some(raw) = self.raw.as_mut().filter(|raw| raw.has_ready()) else { return };
@@ -79,7 +83,7 @@ impl Consensus {
                 self.send_raft(message, out);
             }
             self.respond_while_disk_is_busy(&mut after_disk, out);
-            // What waits for nothing but earlier batches waits with the last of them.
+            // Messages that must wait for the disk are attached to the last pending batch.
             if let Some(last) = self.in_flight.back_mut() {
                 last.number = number;
                 last.messages.extend(after_disk);
@@ -121,10 +125,10 @@ impl Consensus {
         }
     }
 
-    /// Takes in a leader's snapshot and returns the record of it.
+    /// Installs a snapshot from the leader and returns the record to persist.
     fn install(&mut self, snapshot: eraftpb::Snapshot, out: &mut Vec<Effect>) -> Record {
         let metadata = snapshot.metadata.unwrap_or_default();
-        // Decoded once already, before raft was given it.
+        // Decoding cannot fail, because the snapshot was validated before raft received it.
         let body = convert::SnapshotBody::decode(snapshot.data.as_slice()).unwrap_or_default();
         self.own = body.own.unwrap_or_default();
         self.blank = false;
@@ -193,7 +197,8 @@ impl Consensus {
             }
         }
         if let Err(error) = raw.apply_conf_change(change) {
-            // The same on every node, so an answer: the configuration stays as it was.
+            // The change fails identically on every node, so it is safe to keep the old
+            // configuration.
             out.push(Effect::Warn(format!(
                 "the voters of the log could not be changed, and stay as they are: {error}"
             )));
@@ -201,8 +206,8 @@ impl Consensus {
         }
         let me = u64::from(self.config.node.0);
         if raw.raft.state == StateRole::Leader && !raw.raft.promotable() {
-            // A predecessor proposed to remove this node. Raft would stumble over a leader that has
-            // no part in the log: the best placed voter is asked to take over at once.
+            // A previous leader proposed removing this node. Raft cannot handle a leader that is
+            // not a voter, so hand over to the most up-to-date voter immediately.
             let voters = raw.raft.prs().conf().to_conf_state().voters;
             let matched = |id: &u64| raw.raft.prs().get(*id).map_or(0, |p| p.matched);
             let successor = voters.iter().copied().filter(|id| *id != me).max_by_key(matched);
@@ -222,26 +227,27 @@ impl Consensus {
             ancestor.writes = self.own.writes;
             self.own.lineage.push(ancestor);
         }
-        // Who takes part is another set now: its licence is another question.
+        // The voters have changed, so a new licence marker may be proposed in this term.
         self.marker_proposed = 0;
         if self.voters().len() == 1 {
-            // Who is taken in by a sole voter needs the licence marker anew.
+            // A node that later joins the only voter needs a new licence marker.
             self.own.marker = 0;
         }
     }
 
-    /// Tells raft how far was applied, as soon as it may know.
+    /// Reports the applied index to raft once those entries are on disk.
     fn applied_to_raft(&mut self) {
         let applied = self.applied;
         let Some(raw) = &mut self.raw else { return };
         let log = &raw.raft.raft_log;
-        // A snapshot is applied at once and counts for raft when it is on disk.
+        // A snapshot is applied immediately, but raft may learn that only once the snapshot is on
+        // disk.
         if applied > log.applied() && applied <= log.committed.min(log.persisted) {
             raw.advance_apply_to(applied);
         }
     }
 
-    /// A batch is on disk.
+    /// Handles the completed write of batch `seq` and all earlier batches.
     pub(super) fn persisted(&mut self, seq: u64, took_ms: u64, out: &mut Vec<Effect>) {
         self.judge_disk(took_ms, out);
         while self.in_flight.front().is_some_and(|batch| batch.seq <= seq) {
@@ -255,7 +261,7 @@ impl Consensus {
             }
         }
         if let Some(next) = self.in_flight.front_mut() {
-            // it has waited for those before it, which is not its own slowness
+            // Time spent waiting for earlier batches does not count toward this batch's duration.
             next.since = self.now;
         }
         if self.in_flight.is_empty()
@@ -269,7 +275,7 @@ impl Consensus {
         }
     }
 
-    /// The replacement of the whole log is on disk: go on with it.
+    /// Resumes operation after a replacement of the whole log has been written to disk.
     fn replaced(&mut self, out: &mut Vec<Effect>) {
         let Some(replacing) = self.replacing.take() else { return };
         match replacing.kind {
@@ -299,7 +305,7 @@ impl Consensus {
         }
     }
 
-    /// Sends one of raft's messages where its receiver can be reached and may have it.
+    /// Sends a raft message if there is a usable session with its recipient.
     pub(super) fn send_raft(&mut self, message: eraftpb::Message, out: &mut Vec<Effect>) {
         let Some(to) = node_id(message.to).filter(|to| *to != self.config.node) else { return };
         let kind = eraftpb::MessageType::try_from(message.msg_type).ok();
@@ -311,12 +317,12 @@ impl Consensus {
                 }
                 out.push(Effect::Send { to, bytes, snapshot: is_snapshot });
             }
-            // Told to raft once it may be spoken to again.
+            // The failure is reported to raft later, in `deliver_failures`.
             None => self.undelivered.push((to, is_snapshot)),
         }
     }
 
-    /// Tells raft what could not be sent; returns whether there was anything.
+    /// Reports unsent messages to raft. Returns `true` if there were any.
     pub(super) fn deliver_failures(&mut self) -> bool {
         let failures = std::mem::take(&mut self.undelivered);
         for (to, is_snapshot) in &failures {
@@ -329,7 +335,7 @@ impl Consensus {
         !failures.is_empty()
     }
 
-    /// Returns the followers that wait for a snapshot or were never heard.
+    /// Returns the followers that need a snapshot or have never responded.
     pub(super) fn lagging_peers(&self) -> Vec<u64> {
         let Some(raw) = &self.raw else { return Vec::new() };
         if raw.raft.state != StateRole::Leader {
@@ -345,14 +351,16 @@ impl Consensus {
             .collect()
     }
 
-    /// Whatever was asked of this node as leader has an unknown outcome now.
+    /// Resolves all pending requests after this node has lost leadership. Proposals and voter
+    /// changes have an unknown outcome.
     pub(super) fn forget_requests(&mut self, leader: Option<NodeId>, out: &mut Vec<Effect>) {
         let proposals = std::mem::take(&mut self.proposals);
         let changes = std::mem::take(&mut self.changes);
         for id in proposals.into_iter().chain(changes) {
             out.push(Effect::Rejected { id, reason: Rejection::Unknown });
         }
-        // Who leaves is told whom to ask as soon as there is somebody.
+        // A leave request stays pending until the new leader is known, so that the caller can be
+        // redirected.
         for handover in self.handovers.extract_if(.., |handover| !handover.leaving) {
             out.push(Effect::Done { id: handover.id });
         }

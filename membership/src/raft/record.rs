@@ -1,7 +1,7 @@
-//! What the log keeps on disk: bytes to the store, fields to the core.
+//! The records that the replicated log stores on disk.
 //!
-//! One `Persist` effect is one frame of the log file, so its records take effect together or not
-//! at all. Encoded with prost, so that a later version can add fields.
+//! One `Persist` effect becomes one frame of the log file, so its records take effect atomically.
+//! Records are encoded as protobuf so that later versions can add fields.
 
 use std::collections::BTreeMap;
 
@@ -10,54 +10,53 @@ use prost::Message;
 /// A change of the durable state.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Record {
-    /// Which one.
     #[prost(oneof = "Kind", tags = "1, 2, 3, 4")]
     pub kind: Option<Kind>,
 }
 
 impl Record {
-    /// Keeps a copy of everything so far.
+    /// Creates a record that archives the current log.
     pub fn archive(name: impl Into<String>) -> Self {
         Self { kind: Some(Kind::Archive(Archive { name: name.into() })) }
     }
 
-    /// Replaces everything.
+    /// Creates a record that replaces the whole state.
     pub fn base(base: Base) -> Self {
         Self { kind: Some(Kind::Base(Box::new(base))) }
     }
 
-    /// Sets term, vote and commit index.
+    /// Creates a record that sets the term, vote and commit index.
     pub fn hard(hard: Hard) -> Self {
         Self { kind: Some(Kind::Hard(hard)) }
     }
 
-    /// Appends entries.
+    /// Creates a record that appends entries.
     pub fn append(entries: Vec<LogEntry>) -> Self {
         Self { kind: Some(Kind::Append(Append { entries })) }
     }
 }
 
-/// The kinds of record.
+/// The contents of a record.
 #[derive(Clone, PartialEq, Eq, prost::Oneof)]
 pub enum Kind {
-    /// Keep a copy of everything so far, for the operator, before what follows replaces it.
+    /// Archives the current log for the operator before later records replace it.
     #[prost(message, tag = "1")]
     Archive(Archive),
-    /// Replaces everything before it.
+    /// Replaces the whole state.
     #[prost(message, tag = "2")]
     Base(Box<Base>),
-    /// Term, vote and commit index.
+    /// Sets the term, vote and commit index.
     #[prost(message, tag = "3")]
     Hard(Hard),
-    /// Entries; those kept before at or after the first one's index are void.
+    /// Appends entries, replacing any existing entries at or after the first new index.
     #[prost(message, tag = "4")]
     Append(Append),
 }
 
-/// Why a copy is kept.
+/// A request to archive the current log.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Archive {
-    /// A few words for a file name: `stale-g1`, `diverged-g2`.
+    /// The suffix of the archive's file name, such as `stale-g1` or `diverged-g2`.
     #[prost(string, tag = "1")]
     pub name: String,
 }
@@ -65,32 +64,32 @@ pub struct Archive {
 /// A complete durable state.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Base {
-    /// Term, vote and commit index.
+    /// The term, vote and commit index.
     #[prost(message, optional, tag = "1")]
     pub hard: Option<Hard>,
-    /// The state machine's state, and what the core itself keeps, as of an entry.
+    /// The latest snapshot.
     #[prost(message, optional, tag = "2")]
     pub snapshot: Option<Snapshot>,
-    /// The entry before the first one that is kept: index and term.
+    /// The index of the entry that precedes `entries`.
     #[prost(uint64, tag = "3")]
     pub start_index: u64,
-    /// See `start_index`.
+    /// The term of the entry that precedes `entries`.
     #[prost(uint64, tag = "4")]
     pub start_term: u64,
-    /// The entries kept, up to the last; some may lie before the snapshot, for slow followers.
+    /// The retained entries. Some may precede the snapshot, for the benefit of slow followers.
     #[prost(message, repeated, tag = "5")]
     pub entries: Vec<LogEntry>,
-    /// Names this store: another number after a disk was wiped.
+    /// The ID of this store, which changes if the disk is wiped.
     #[prost(uint64, tag = "6")]
     pub store: u64,
-    /// A store that was taken empty into a lineage and has not received its state yet: it votes
-    /// for nobody, whatever the configuration says of its node.
+    /// `true` if the store has adopted a lineage but has not received a snapshot yet. A blank store
+    /// never votes, even if its node is a voter.
     #[prost(bool, tag = "7")]
     pub blank: bool,
 }
 
 impl Base {
-    /// Tells whether no caller has put anything into the log yet.
+    /// Returns `true` if the log contains no data from a caller yet.
     pub fn is_unwritten(&self) -> bool {
         self.snapshot.as_ref().is_none_or(|snapshot| snapshot.data.is_empty())
             && self.entries.iter().all(|entry| entry.data.is_empty())
@@ -103,18 +102,18 @@ pub struct Hard {
     /// The latest term seen.
     #[prost(uint64, tag = "1")]
     pub term: u64,
-    /// Whom this node voted for in it; 0 = nobody.
+    /// The node that this node voted for in `term`, or 0 if it has not voted.
     #[prost(uint64, tag = "2")]
     pub vote: u64,
-    /// The highest entry known to be committed; may lag.
+    /// The highest index known to be committed. It may lag behind the actual commit index.
     #[prost(uint64, tag = "3")]
     pub commit: u64,
 }
 
-/// Several entries.
+/// The entries to append.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Append {
-    /// The entries, contiguous.
+    /// The entries, with consecutive indexes.
     #[prost(message, repeated, tag = "1")]
     pub entries: Vec<LogEntry>,
 }
@@ -122,128 +121,130 @@ pub struct Append {
 /// One entry of the log.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct LogEntry {
-    /// Its place.
     #[prost(uint64, tag = "1")]
     pub index: u64,
-    /// The term it was proposed in.
+    /// The term in which the entry was proposed.
     #[prost(uint64, tag = "2")]
     pub term: u64,
-    /// 0 an ordinary entry, 1 and 2 changes of the configuration (raft's own numbers).
+    /// Raft's `EntryType`: 0 for a normal entry, 1 or 2 for a configuration change.
     #[prost(int32, tag = "3")]
     pub kind: i32,
-    /// The caller's bytes, or raft's for a change of the configuration.
+    /// The caller's data, or an encoded raft configuration change.
     #[prost(bytes = "vec", tag = "4")]
     pub data: Vec<u8>,
-    /// Our own part of an entry (`Context`).
+    /// The encoded `Context`.
     #[prost(bytes = "vec", tag = "5")]
     pub context: Vec<u8>,
 }
 
-/// A state as of an entry.
+/// The replicated state as of a log index.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Snapshot {
-    /// The last entry that is in it.
+    /// The index of the last entry that the snapshot covers.
     #[prost(uint64, tag = "1")]
     pub index: u64,
-    /// That entry's term.
+    /// The term of the entry at `index`.
     #[prost(uint64, tag = "2")]
     pub term: u64,
-    /// Who took part in the log then.
+    /// The voters and learners as of `index`.
     #[prost(message, optional, tag = "3")]
     pub voters: Option<Voters>,
-    /// What the core itself keeps.
+    /// The log's internal state.
     #[prost(message, optional, tag = "4")]
     pub own: Option<OwnState>,
-    /// The caller's bytes.
+    /// The caller's serialized state.
     #[prost(bytes = "vec", tag = "5")]
     pub data: Vec<u8>,
 }
 
-/// Who takes part in the log.
+/// The raft configuration: voters and learners.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Voters {
-    /// Voters; in a joint configuration the incoming ones.
+    /// The voters. In a joint configuration, these are the incoming voters.
     #[prost(uint64, repeated, tag = "1")]
     pub voters: Vec<u64>,
-    /// Those who receive the log and do not vote.
+    /// The nodes that receive the log without voting.
     #[prost(uint64, repeated, tag = "2")]
     pub learners: Vec<u64>,
     /// The outgoing voters of a joint configuration.
     #[prost(uint64, repeated, tag = "3")]
     pub outgoing: Vec<u64>,
-    /// Outgoing voters that become learners.
+    /// The outgoing voters that will become learners.
     #[prost(uint64, repeated, tag = "4")]
     pub learners_next: Vec<u64>,
-    /// Whether raft leaves the joint configuration by itself.
+    /// `true` if raft leaves the joint configuration automatically.
     #[prost(bool, tag = "5")]
     pub auto_leave: bool,
 }
 
-/// The part of the replicated state that the core keeps for itself.
+/// The log's internal replicated state, as opposed to the caller's.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct OwnState {
-    /// How the log came to be what it is; empty = this store was never in a cluster.
+    /// The log's generations, oldest first. Empty if this store has never been part of a cluster.
     #[prost(message, repeated, tag = "1")]
     pub lineage: Vec<Ancestor>,
-    /// How many of the caller's entries were applied since the birth.
+    /// The number of the caller's entries applied since the log was created.
     #[prost(uint64, tag = "2")]
     pub writes: u64,
-    /// The generation whose licence marker was applied: each of its two voters has all of it.
+    /// The generation of the last applied licence marker. The marker proves that both voters have
+    /// all earlier entries.
     #[prost(uint64, tag = "3")]
     pub marker: u64,
-    /// Which store each node was taken in with.
+    /// The store ID that each node had when it was added.
     #[prost(btree_map = "uint32, uint64", tag = "4")]
     pub stores: BTreeMap<u32, u64>,
-    /// Nodes that left in order, and the incarnation they left in.
+    /// The nodes that left cleanly, each with its incarnation at that time.
     #[prost(btree_map = "uint32, uint64", tag = "5")]
     pub departed: BTreeMap<u32, u64>,
 }
 
-/// One step of a lineage: how a generation began.
+/// One element of a lineage, which describes the start of a generation.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Message)]
 pub struct Ancestor {
-    /// Its number.
+    /// The generation number.
     #[prost(uint64, tag = "1")]
     pub generation: u64,
-    /// The node that made it; 0 = the birth, made by all.
+    /// The node that created the generation, or 0 for the first generation, which all nodes create
+    /// together.
     #[prost(uint32, tag = "2")]
     pub by: u32,
-    /// Tells two generations of one number apart.
+    /// A value that distinguishes generations with the same number.
     #[prost(uint64, tag = "3")]
     pub salt: u64,
-    /// `OwnState::writes` when it began.
+    /// The value of `OwnState::writes` when the generation began.
     #[prost(uint64, tag = "4")]
     pub writes: u64,
-    /// Whether nobody made sure that the other node was off.
+    /// `true` if the generation began without the other node being fenced.
     #[prost(bool, tag = "5")]
     pub unlicensed: bool,
-    /// At a birth without a mark: the incarnations that were there, each with an empty store.
+    /// The incarnations of the nodes that created the log together. Empty unless this is a first
+    /// generation created without the setup marker.
     #[prost(btree_map = "uint32, uint64", tag = "6")]
     pub witnesses: BTreeMap<u32, u64>,
 }
 
-/// Our own part of an entry.
+/// The metadata attached to a log entry.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Context {
-    /// Who proposed it.
+    /// The node that proposed the entry.
     #[prost(uint32, tag = "1")]
     pub node: u32,
-    /// In which incarnation.
+    /// The proposer's incarnation.
     #[prost(uint64, tag = "2")]
     pub incarnation: u64,
-    /// Under which number.
+    /// The proposer's request ID.
     #[prost(uint64, tag = "3")]
     pub request: u64,
-    /// A generation that begins with this entry.
+    /// The generation that begins with this entry, if any.
     #[prost(message, optional, tag = "4")]
     pub ancestor: Option<Ancestor>,
-    /// The licence marker of this generation; 0 = none.
+    /// The generation for which this entry is the licence marker, or 0 if it is no marker.
     #[prost(uint64, tag = "5")]
     pub marker: u64,
-    /// Nodes taken in, each with its store.
+    /// The nodes that this entry adds, each with its store ID.
     #[prost(btree_map = "uint32, uint64", tag = "6")]
     pub stores: BTreeMap<u32, u64>,
-    /// Nodes that leave in order, each with its incarnation.
+    /// The nodes that leave cleanly with this entry, each with its incarnation.
     #[prost(btree_map = "uint32, uint64", tag = "7")]
     pub departed: BTreeMap<u32, u64>,
 }

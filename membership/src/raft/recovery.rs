@@ -1,8 +1,9 @@
-//! `pcs quorum recover`: of the voters that are left, the one with the newest log goes on, and only one.
+//! Implements `pcs quorum recover`, which lets exactly one remaining voter, the one with the newest
+//! log, continue alone.
 //!
-//! Who is asked to go on asks all other voters that are here what they have. Each of them answers, and
-//! whoever was asked the same gives its own attempt up for a newer log, or for the lower node of equal
-//! ones. So each attempt needs the consent of all, and who has given it has none of its own.
+//! The recovering node queries all other present voters for their last entry and needs the consent
+//! of each. If two nodes recover at once, the newer log wins, then the lower node ID. A node that
+//! consents abandons its own attempt.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -14,30 +15,30 @@ use super::consensus::Consensus;
 use super::event::{Effect, Licence, Objection, Rejection, RequestId};
 use super::peers::{Body, Packet};
 
-/// Milliseconds in which all must have answered.
+/// The time within which all voters must respond, in milliseconds.
 const ANSWERS_MS: u64 = 3_000;
-/// Milliseconds after which who has not answered is asked again.
+/// The interval between repeated queries to voters that have not responded, in milliseconds.
 const AGAIN_MS: u64 = 200;
 
-/// Asks how new a peer's log is, and tells how new the own one is.
+/// A recovery query or its response. Both carry the sender's last term and index.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub(super) struct Inquiry {
-    /// Names the attempt.
+    /// The ID of the recovery attempt.
     #[prost(uint64, tag = "1")]
     number: u64,
     #[prost(uint64, tag = "2")]
     last_term: u64,
     #[prost(uint64, tag = "3")]
     last_index: u64,
-    /// This is the answer.
+    /// `true` for a response, `false` for a query.
     #[prost(bool, tag = "4")]
     answer: bool,
-    /// With an answer: the sender was asked to go on as well, and does.
+    /// In a response, `true` if the sender has its own recovery attempt that takes precedence.
     #[prost(bool, tag = "5")]
     objects: bool,
 }
 
-/// An attempt to go on that waits for what the others have.
+/// A recovery attempt that is waiting for the other voters' responses.
 #[derive(Clone, Debug)]
 pub(super) struct Attempt {
     id: RequestId,
@@ -48,7 +49,8 @@ pub(super) struct Attempt {
 }
 
 impl Consensus {
-    /// Tells why the voters that are here need not, or cannot, go on without the others.
+    /// Returns the reason that recovery is unnecessary or impossible on this node, or `None` if it
+    /// may proceed.
     pub(super) fn why_not_recovered(&self) -> Option<String> {
         let Some(others) = self.other_voters() else {
             return Some("this node has no vote: run it on another one that is left".to_owned());
@@ -59,7 +61,7 @@ impl Consensus {
         })
     }
 
-    /// Begins an attempt to go on without the voters that are missing.
+    /// Starts an attempt to continue without the missing voters.
     pub(super) fn begin_recovery(&mut self, id: RequestId, out: &mut Vec<Effect>) {
         if self.recovery.is_some() {
             out.push(Effect::Rejected { id, reason: Rejection::Busy });
@@ -105,7 +107,7 @@ impl Consensus {
         out.push(Effect::Send { to, bytes: packet.encode_to_vec(), snapshot: false });
     }
 
-    /// A voter asks what this node has, or answers.
+    /// Handles a recovery query or response from another voter.
     pub(super) fn take_inquiry(&mut self, from: NodeId, theirs: Inquiry, out: &mut Vec<Effect>) {
         let entry = (theirs.last_term, theirs.last_index);
         if !theirs.answer {
@@ -139,7 +141,7 @@ impl Consensus {
         }
     }
 
-    /// Ends an attempt because of another voter.
+    /// Aborts the recovery attempt because of another voter's objection.
     fn give_recovery_up(&mut self, node: NodeId, objection: Objection, out: &mut Vec<Effect>) {
         if let Some(attempt) = self.recovery.take() {
             let reason = Rejection::Objection { node, objection };
@@ -147,14 +149,14 @@ impl Consensus {
         }
     }
 
-    /// What the attempt was begun on is not so any more.
+    /// Aborts the recovery attempt because its preconditions no longer hold.
     pub(super) fn void_recovery(&mut self, why: &str, out: &mut Vec<Effect>) {
         if let Some(attempt) = self.recovery.take() {
             Self::refuse(attempt.id, why, out);
         }
     }
 
-    /// Asks those again who have not answered, for a while.
+    /// Repeats the query to voters that have not responded, and aborts the attempt on timeout.
     pub(super) fn continue_recovery(&mut self, out: &mut Vec<Effect>) {
         let now = self.now;
         let Some(attempt) = &mut self.recovery else { return };

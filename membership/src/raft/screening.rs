@@ -1,4 +1,5 @@
-//! Recognises messages that no correct peer sends. The raft library trusts its input and panics on them.
+//! Detects messages that no correct peer sends. The `raft` crate trusts its input and would panic
+//! on them.
 
 use std::collections::BTreeSet;
 
@@ -8,10 +9,10 @@ use raft::eraftpb::{
 
 use super::convert;
 
-/// No term or index reaches this number, and arithmetic below it cannot overflow.
+/// An upper bound for terms and indexes, low enough that arithmetic on them cannot overflow.
 const NUMBER_MAX: u64 = 1 << 62;
 
-/// Tells whether a message has only known kinds, numbers in their ranges, and entries without gaps.
+/// Returns `true` if a message has only known types, numbers within range and consecutive entries.
 pub(super) fn is_well_formed(message: &Message) -> bool {
     let Ok(kind) = MessageType::try_from(message.msg_type) else { return false };
     let snapshot = message.get_snapshot().get_metadata();
@@ -40,9 +41,9 @@ pub(super) fn is_well_formed(message: &Message) -> bool {
     }
 }
 
-/// Tells whether a message takes entries for granted that the receiver's log does not have.
+/// Returns `true` if a message refers to entries that the receiver's log does not have.
 ///
-/// `term` is the receiver's term, and `last` the index of its last entry.
+/// `term` is the receiver's term, and `last` is the index of its last entry.
 pub(super) fn is_beyond_log(message: &Message, term: u64, last: u64) -> bool {
     let snapshot = message.get_snapshot().get_metadata();
     match message.get_msg_type() {
@@ -50,7 +51,7 @@ pub(super) fn is_beyond_log(message: &Message, term: u64, last: u64) -> bool {
         MessageType::MsgAppendResponse => {
             message.term == term && !message.reject && message.index > last
         }
-        // Raft gives a missing entry the term 0, so it would find a match.
+        // Raft treats a missing entry as having term 0, so it would wrongly find a match.
         MessageType::MsgAppend => message.log_term == 0 && message.index > last,
         MessageType::MsgSnapshot => snapshot.term == 0 && snapshot.index > last,
         _ => false,
@@ -67,7 +68,8 @@ fn is_well_formed_entry(entry: &Entry) -> bool {
         && has_known_changes
 }
 
-/// Tells whether each node has one role, apart from the old role that it keeps in a joint configuration.
+/// Returns `true` if each node has exactly one role, apart from its outgoing role in a joint
+/// configuration.
 fn is_consistent(conf: &ConfState) -> bool {
     let mut seen = BTreeSet::from([0]);
     let mut roles = conf.voters.iter().chain(&conf.learners).chain(&conf.learners_next);

@@ -6,11 +6,11 @@ use super::consensus::{Consensus, Mark};
 use super::event::Effect;
 use super::record::{Record, Snapshot};
 
-/// Entries after which the state machine is asked for its state, so that a log stays short.
+/// The number of entries after which a new snapshot is requested, to keep the log short.
 const SNAPSHOT_ENTRIES: u64 = 1_000;
-/// Bytes of entries after which the state machine is asked for its state.
+/// The total size of entries after which a new snapshot is requested.
 const SNAPSHOT_BYTES: usize = 4 << 20;
-/// Milliseconds in which a snapshot's delivery must have been reported.
+/// The time after which an unreported snapshot delivery counts as failed, in milliseconds.
 const SNAPSHOT_REPORT_MS: u64 = 10_000;
 
 impl Consensus {
@@ -36,7 +36,7 @@ impl Consensus {
         });
         let base = log.base(store, blank);
         let seq = self.persist(vec![Record::base(base)], true, out);
-        // Nothing in raft waits for it, but batches are counted in order.
+        // Raft does not wait for this batch, but it still gets a sequence number.
         tracing::debug!(index, seq, "the log was cut to a snapshot");
         let lagging: Vec<u64> = self.lagging_peers();
         if let Some(raw) = self.leading() {
@@ -78,7 +78,7 @@ impl Consensus {
             .map(|(node, _)| *node)
             .collect();
         for node in overdue {
-            // Unreported, raft would wait for ever.
+            // Without a report, raft would wait forever.
             self.report_snapshot(node, false);
         }
     }

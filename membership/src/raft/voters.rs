@@ -1,4 +1,5 @@
-//! Who takes part in the log: births, newcomers, leaves, and a pair's survivor that goes alone.
+//! Manages the voters of the replicated log: creating the log, adding and removing nodes, and
+//! continuing as the only voter.
 
 use std::collections::BTreeMap;
 
@@ -14,15 +15,16 @@ use super::memory::MemoryLog;
 use super::peers::Replica;
 use super::record::{Ancestor, Base, Context, Hard, OwnState, Record, Snapshot, Voters};
 
-/// Entries a learner may lack when it is made a voter: they are on their way.
+/// The maximum number of entries by which a learner may lag when it is promoted to voter.
 const CAUGHT_UP_ENTRIES: u64 = 16;
-/// Milliseconds after which a node that left in order, and is still here, has thought better of it.
+/// The time after which a node that left cleanly but is still present is added again, in
+/// milliseconds.
 const STAYS_MS: u64 = 10_000;
-/// The entry a log begins after: raft calls 0 "nothing".
+/// The index of a new log's initial snapshot. Raft reserves index 0 for "no entry".
 const BIRTH_INDEX: u64 = 1;
 
 impl Consensus {
-    /// Looks after who takes part; returns whether raft has something new.
+    /// Creates the log or changes its voters as needed. Returns `true` if anything changed.
     pub(super) fn adjust_voters(&mut self, out: &mut Vec<Effect>) -> bool {
         if self.replacing.is_some() {
             return false;
@@ -47,7 +49,7 @@ impl Consensus {
         self.leadership.acting && (self.mark_licence() || self.grow() || self.shrink())
     }
 
-    /// Tells whether this node was born and nothing happened since.
+    /// Returns `true` if this node's log has not changed since it was created.
     pub(super) fn is_untouched(&self) -> bool {
         let Some(raw) = &self.raw else { return false };
         !self.blank
@@ -79,7 +81,7 @@ impl Consensus {
         self.blank = base.blank;
         self.applied = base.snapshot.as_ref().map_or(0, |s| s.index);
         self.told = self.applied;
-        // The next state has a version of its own.
+        // The replacement state will report its own version.
         self.version = (0, 0);
         self.lose_all();
         let mut records = before;
@@ -89,8 +91,8 @@ impl Consensus {
         self.leader_lost = true;
     }
 
-    /// Begins a log with all of the nodelist as voters. Every node that does so from the same mark
-    /// or the same witnesses makes the same one.
+    /// Creates the log with the whole nodelist as voters. All nodes with the same nodelist and
+    /// witnesses create an identical log.
     pub(super) fn be_born(&mut self, witnesses: BTreeMap<u32, u64>, out: &mut Vec<Effect>) {
         self.config.marked = false;
         let mut salt: Vec<Ancestor> = Vec::new();
@@ -104,7 +106,8 @@ impl Consensus {
             witnesses,
             ..Ancestor::default()
         };
-        // Every voter of a birth has all there is: nothing.
+        // The log is empty, so every voter already has all entries and the licence marker can be
+        // set.
         let own = OwnState { lineage: vec![ancestor], marker: 1, ..OwnState::default() };
         let voters = self.config.nodelist.iter().map(|node| u64::from(node.0)).collect();
         let base = Base {
@@ -125,7 +128,7 @@ impl Consensus {
         self.replace(base, Vec::new(), Replacement::Born, out);
     }
 
-    /// Takes a birth back that did not happen everywhere.
+    /// Discards a newly created log because its creation did not complete on all nodes.
     fn be_emptied(&mut self, out: &mut Vec<Effect>) {
         tracing::info!(
             "this node's log was born without all of its peers: it waits for them again"
@@ -133,7 +136,7 @@ impl Consensus {
         self.replace(Base::default(), Vec::new(), Replacement::Emptied, out);
     }
 
-    /// Gives this node's own history up for a peer's.
+    /// Archives and discards this node's log, and adopts a peer's lineage.
     pub(super) fn give_way(
         &mut self,
         theirs: Vec<Ancestor>,
@@ -154,7 +157,7 @@ impl Consensus {
         self.adopt(theirs, before, out);
     }
 
-    /// Takes a lineage over, without its state: that comes from a leader that takes this node in.
+    /// Adopts a lineage with a blank store. The state arrives later, when a leader adds this node.
     pub(super) fn adopt(
         &mut self,
         lineage: Vec<Ancestor>,
@@ -165,11 +168,11 @@ impl Consensus {
         let snapshot = Snapshot { own: Some(own), ..Snapshot::default() };
         let store = self.make_store();
         let base = Base { snapshot: Some(snapshot), store, blank: true, ..Base::default() };
-        // What a Restore will not replace is void already.
+        // The old state is invalid from now on, even before a `Restore` replaces it.
         self.replace(base, before, Replacement::Adopted, out);
     }
 
-    /// Changes who takes part, as asked.
+    /// Validates and proposes the voter changes that the caller requested.
     pub(super) fn change_voters(
         &mut self,
         id: RequestId,
@@ -217,7 +220,7 @@ impl Consensus {
         let reject = if changes.is_empty() {
             Some(Rejection::Refused("there is nothing to change".to_owned()))
         } else if raw.raft.has_pending_conf() || in_joint {
-            // Raft would quietly make it an empty entry.
+            // Raft would silently replace the change with an empty entry.
             Some(Rejection::Busy)
         } else {
             let change = conf_change(changes);
@@ -235,13 +238,14 @@ impl Consensus {
     fn has_caught_up(&self, node: NodeId) -> bool {
         let Some(raw) = &self.raw else { return false };
         let Some(progress) = raw.raft.prs().get(u64::from(node.0)) else { return false };
-        // A store without the snapshot has matched nothing.
+        // A learner has not caught up until it has received the snapshot.
         progress.matched >= raw.store().snapshot_index().min(raw.raft.raft_log.committed)
             && progress.matched > 0
             && progress.matched + CAUGHT_UP_ENTRIES >= raw.raft.raft_log.committed
     }
 
-    /// Takes in who is here and wished for, one step at a time.
+    /// Proposes the next step toward making all present, desired nodes voters. Returns `true` if it
+    /// proposed a change.
     fn grow(&mut self) -> bool {
         let conf = self.voters_now();
         let busy = self.raw.as_ref().is_none_or(|raw| raw.raft.has_pending_conf());
@@ -259,7 +263,7 @@ impl Consensus {
             let is_learner = conf.learners.contains(&id);
             let mut context = Context::default();
             let change = if (is_voter || is_learner) && self.is_foreign_store(node) {
-                // Raft counts on what its old store had.
+                // Remove the node first, because raft still tracks the progress of its old store.
                 VoterChange::Remove(node)
             } else if is_learner && self.has_caught_up(node) {
                 VoterChange::Promote(node)
@@ -276,7 +280,8 @@ impl Consensus {
         false
     }
 
-    /// Takes out who is gone and wished for no more: its vote would count against those who stay.
+    /// Removes a node that is absent and no longer in the nodelist, so that it does not count
+    /// toward the required majority.
     fn shrink(&mut self) -> bool {
         let busy = self.raw.as_ref().is_none_or(|raw| raw.raft.has_pending_conf());
         let Some(node) = self.unwished().filter(|_| !busy) else { return false };
@@ -290,8 +295,10 @@ impl Consensus {
         true
     }
 
-    /// Returns who takes part, is gone, and wished for no more. Of a pair nobody is: that is a matter
-    /// of leaving, or of going alone.
+    /// Returns a voter or learner that is absent and no longer in the nodelist.
+    ///
+    /// One of exactly two voters is never returned. It must leave cleanly, or the other must
+    /// continue alone.
     fn unwished(&self) -> Option<NodeId> {
         let conf = self.voters_now();
         if !conf.outgoing.is_empty() {
@@ -302,7 +309,8 @@ impl Consensus {
         all.filter(|node| !self.wish.contains(node) && !self.is_here(*node)).min()
     }
 
-    /// Tells whether a node has left in this very incarnation and may be expected to go.
+    /// Returns `true` if a node has left cleanly in its current incarnation and is still expected
+    /// to shut down.
     fn is_leaving(&mut self, node: NodeId) -> bool {
         let life =
             self.peers.get(&node).filter(|peer| peer.is_usable()).and_then(Replica::incarnation);
@@ -322,7 +330,8 @@ impl Consensus {
         self.now.since(since) < STAYS_MS
     }
 
-    /// Commits the licence marker once both voters of a pair have all that was ever acknowledged.
+    /// Proposes the licence marker if there are two voters. Once committed, it proves that both
+    /// have all acknowledged entries.
     fn mark_licence(&mut self) -> bool {
         let generation = lineage::generation(&self.own.lineage);
         let conf = self.voters_now();
@@ -333,7 +342,7 @@ impl Consensus {
         let proposed_in = self.marker_proposed;
         let Some(raw) = self.leading() else { return false };
         let reign = raw.raft.term;
-        // Once a term; an entry of the own term is not lost while the term lasts.
+        // Propose only once per term, because a leader does not lose entries of its own term.
         if proposed_in == reign || raw.raft.has_pending_conf() {
             return false;
         }
@@ -345,7 +354,7 @@ impl Consensus {
         proposed
     }
 
-    /// A node leaves in order.
+    /// Handles the clean leave of `node`.
     pub(super) fn leave(&mut self, id: RequestId, node: NodeId, out: &mut Vec<Effect>) {
         if self.leading().is_none() {
             return self.not_leader(id, out);
@@ -359,7 +368,8 @@ impl Consensus {
             return;
         }
         if self.unwished().is_some() {
-            // those who are gone for good must not decide how many are needed
+            // Wait until deleted nodes have been removed, so that they do not affect the required
+            // majority.
             out.push(Effect::Rejected { id, reason: Rejection::Busy });
             return;
         }
@@ -389,7 +399,7 @@ impl Consensus {
         self.propose_change(Some(id), &[VoterChange::Remove(node)], context, out);
     }
 
-    /// Returns the other node of a pair of voters.
+    /// Returns the other voter if this node is one of exactly two voters.
     fn other_of_pair(&self) -> Option<NodeId> {
         let conf = self.voters_now();
         let me = u64::from(self.config.node.0);
@@ -399,8 +409,8 @@ impl Consensus {
         super::consensus::node_id(*other).filter(|_| is_pair && !self.blank)
     }
 
-    /// Tells whether this node alone still has a part of the log: nobody who could vote or know more will
-    /// ever come.
+    /// Returns `true` if all other voters are present with wiped stores, so that this node has the
+    /// only copy of the log.
     fn others_were_wiped(&self) -> bool {
         let others = self.other_voters().unwrap_or_default();
         let was_wiped = |node: &NodeId| {
@@ -412,8 +422,8 @@ impl Consensus {
         !others.is_empty() && others.iter().all(was_wiped)
     }
 
-    /// Returns all other voters, if this node has a vote of its own and no change of voters is under
-    /// way.
+    /// Returns all other voters, or `None` if this node is not a voter or the configuration is
+    /// joint.
     pub(super) fn other_voters(&self) -> Option<Vec<NodeId>> {
         let conf = self.voters_now();
         let me = u64::from(self.config.node.0);
@@ -422,7 +432,7 @@ impl Consensus {
         takes_part.then(|| others.filter_map(|id| super::consensus::node_id(*id)).collect())
     }
 
-    /// Tells why this node may not become the sole voter; `None` = it may.
+    /// Returns the reason that this node may not become the only voter, or `None` if it may.
     pub fn why_not_alone(&self, licence: Licence) -> Option<String> {
         if licence == Licence::Recovered {
             return self.why_not_recovered();
@@ -485,8 +495,10 @@ impl Consensus {
         }
     }
 
-    /// Makes this node the sole voter of a new generation: one batch holds the rest of the own log
-    /// as committed, the removal of the others, and the new term.
+    /// Makes this node the only voter of a new generation.
+    ///
+    /// A single batch commits the rest of the local log, removes the other voters and starts a new
+    /// term.
     pub(super) fn force(
         &mut self,
         licence: Licence,
@@ -501,8 +513,9 @@ impl Consensus {
         let mut log = std::mem::take(raw.mut_store());
         let me = self.config.node;
 
-        // What raft had not handed over yet was promised to nobody. Changes of who votes that were
-        // never committed are void: the new generation begins with its own.
+        // Entries that raft had not yet passed to storage were never acknowledged, so they can be
+        // dropped. Uncommitted voter changes are blanked, because the new generation defines its
+        // own voters.
         let mut tail: Vec<eraftpb::Entry> = log.after(log.hard().commit).cloned().collect();
         for entry in &mut tail {
             if entry.entry_type != 0 {
@@ -521,7 +534,7 @@ impl Consensus {
             unlicensed: matches!(licence, Licence::Unlicensed | Licence::Confirmed),
             ..Ancestor::default()
         });
-        // one at a time: several at once would need the votes of those who are removed
+        // Remove the voters one at a time, because a joint change would need their votes.
         let mut index = log.last();
         for (at, other) in others.iter().enumerate() {
             index += 1;
@@ -564,7 +577,7 @@ fn conf_change(changes: &[VoterChange]) -> eraftpb::ConfChangeV2 {
         eraftpb::ConfChangeSingle { change_type: kind as i32, node_id: u64::from(node.0) }
     };
     eraftpb::ConfChangeV2 {
-        // Several changes at once go through a joint configuration, which raft leaves by itself.
+        // Several changes at once use a joint configuration, which raft leaves automatically.
         transition: eraftpb::ConfChangeTransition::Auto as i32,
         changes: changes.iter().map(single).collect(),
         context: Vec::new(),

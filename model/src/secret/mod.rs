@@ -1,7 +1,7 @@
-//! Decides which values are secrets. Every output that masks secrets uses this module.
+//! Detects and masks secrets. Every output that masks secrets uses this module.
 //!
-//! A value is a secret if its agent's metadata says so, or if its name does. A part of any other value is a
-//! secret if it has the shape of one, such as the password in a URL.
+//! A value is a secret if the agent's metadata or the parameter's name marks it as one. Parts of
+//! other values are secrets if they match a known pattern, such as the password in a URL.
 
 mod shapes;
 
@@ -13,7 +13,7 @@ use std::ops::Range;
 /// The replacement for a secret.
 pub const MASK: &str = "******";
 
-/// Parts of the names of secrets, in lower case.
+/// Lowercase substrings that mark a name as the name of a secret.
 const WORDS: [&str; 12] = [
     "pass",
     "pwd",
@@ -33,14 +33,15 @@ const WORDS: [&str; 12] = [
 const HARMLESS: [&str; 7] =
     ["passive", "bypass", "passthr", "passdb", "public_key", "transition_key", "operation_key"];
 
-/// A name with one of these endings says where a secret is or how it is used.
+/// Suffixes of names that describe the location or use of a secret rather than the secret itself.
 const PLACES: [&str; 9] =
     ["script", "_method", "file", "_path", "_dir", "_prot", "_url", "_timeout", "_use_empty"];
 
-/// A shorter secret is replaced in a text only where it is a whole word.
+/// The minimum length of a secret that is masked even inside a word. Shorter secrets are masked
+/// only as whole words.
 const SUBSTRING_MIN: usize = 6;
 
-/// Tells whether a name marks its value as a secret.
+/// Returns `true` if `name` marks its value as a secret.
 pub fn is_secret_name(name: &str) -> bool {
     let name = name.to_ascii_lowercase().replace('-', "_");
     let name = HARMLESS.iter().fold(name, |name, word| name.replace(word, ""));
@@ -48,7 +49,8 @@ pub fn is_secret_name(name: &str) -> bool {
         && !PLACES.iter().any(|end| name.ends_with(end))
 }
 
-/// Tells whether the name marks this value as a secret. The membership token is a time, and a key may be a file.
+/// Returns `true` if `name` marks `value` as a secret. Token timeouts and paths of key files are
+/// not secrets.
 fn is_named_secret(name: &str, value: &str) -> bool {
     let is_time = name.starts_with("token") && value.parse::<u32>().is_ok_and(|ms| ms < 1_000_000);
     let is_key_file = name.ends_with("ssl_key") || name.ends_with("ssh_key");
@@ -72,7 +74,7 @@ pub fn mask<'a>(name: &str, value: &'a str, is_private: bool) -> Cow<'a, str> {
     replace(value, &secret_parts(name, value, is_private))
 }
 
-/// Returns free text, such as a log, with everything masked that has the shape of a secret.
+/// Masks everything that matches a secret pattern in free text, such as a log.
 pub fn mask_text(text: &str) -> String {
     text.split_inclusive('\n').map(|line| replace(line, &shapes::find("", line))).collect()
 }
@@ -95,7 +97,7 @@ fn replace<'a>(text: &'a str, parts: &[Range<usize>]) -> Cow<'a, str> {
 /// Masks known secrets in free text, where an agent may have repeated them without their names.
 #[derive(Clone, Default)]
 pub struct Scrubber {
-    /// The longest secret is first, because it may contain a shorter one.
+    /// The known secrets, longest first, because a secret may contain a shorter one.
     secrets: BTreeSet<(Reverse<usize>, String)>,
 }
 
@@ -115,7 +117,7 @@ impl Scrubber {
         self.secrets.extend(lines.map(|line| (Reverse(line.len()), line.to_owned())));
     }
 
-    /// Returns the text without the known secrets and without anything that has the shape of a secret.
+    /// Masks the known secrets in `text`, and everything that matches a secret pattern.
     pub fn scrub(&self, text: &str) -> String {
         let mut text = Cow::Borrowed(text);
         for (_, secret) in &self.secrets {

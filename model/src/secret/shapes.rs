@@ -7,7 +7,7 @@ use super::{is_named_secret, is_secret_name};
 /// Names that mark a secret only in the query of a URL.
 const QUERY_NAMES: [&str; 5] = ["key", "sig", "signature", "auth", "code"];
 
-/// Programs with a short option that takes a password, and that option.
+/// Pairs of a program and its option that takes a password.
 const SHORT_OPTIONS: [(&str, &str); 9] = [
     ("mysql", "-p"),
     ("mariadb", "-p"),
@@ -20,10 +20,11 @@ const SHORT_OPTIONS: [(&str, &str); 9] = [
     ("ipmitool", "-P"),
 ];
 
-/// A segment of a URL's path is taken for a token if it has this many letters and digits in a row.
+/// The number of consecutive letters and digits from which a URL path segment is treated as a
+/// token.
 const TOKEN_LENGTH_MIN: usize = 16;
 
-/// The history puts the former value of a parameter behind these words.
+/// The text that precedes a parameter's old value in the configuration history.
 const FORMER: &str = " (was ";
 
 type Parts = Vec<Range<usize>>;
@@ -32,7 +33,7 @@ type Parts = Vec<Range<usize>>;
 pub(super) fn find(name: &str, text: &str) -> Parts {
     let mut parts = Parts::new();
     for (at, _) in text.match_indices("://") {
-        // Anybody who knows the address of a webhook can post to it.
+        // A webhook URL is itself a credential.
         let is_webhook =
             [name, text].iter().any(|one| one.contains("hook") || one.contains("recipient"));
         in_url(text, at, is_webhook, &mut parts);
@@ -74,7 +75,7 @@ fn last_name(text: &str) -> &str {
     &text[text.trim_end_matches(is_name_character).len()..]
 }
 
-/// Searches the URL whose `://` is at `separator`.
+/// Adds the secrets of the URL whose `://` is at `separator` to `parts`.
 fn in_url(text: &str, separator: usize, is_webhook: bool, parts: &mut Parts) {
     let is_http = last_name(&text[..separator]).to_ascii_lowercase().starts_with("http");
     let start = separator + "://".len();
@@ -91,7 +92,7 @@ fn in_url(text: &str, separator: usize, is_webhook: bool, parts: &mut Parts) {
     // People do not escape passwords, so a password may contain a slash or an at sign.
     let user_end = authority.rfind('@').or_else(|| {
         colon.filter(|colon| !is_port(&authority[colon + 1..]))?;
-        // The history cuts long values, possibly inside the password.
+        // The configuration history truncates long values, possibly inside the password.
         url.rfind('@').or(url.ends_with('…').then_some(url.len()))
     });
     let user_end = match (colon, user_end) {
@@ -125,7 +126,8 @@ fn in_url(text: &str, separator: usize, is_webhook: bool, parts: &mut Parts) {
     }
 }
 
-/// Searches `NAME=VALUE` or `NAME: VALUE`, whose sign is at `sign`.
+/// Adds the value of `NAME=VALUE` or `NAME: VALUE` to `parts` if it is a secret. `sign` is the
+/// position of the `=` or `:`.
 fn in_assignment(text: &str, sign: usize, is_colon: bool, parts: &mut Parts) {
     let before = &text[..sign];
     let bare = before.trim_end_matches([' ', '"', '\'']);
@@ -184,7 +186,8 @@ fn former_value(text: &str, start: usize) -> Range<usize> {
     start..start + closing.unwrap_or(rest.trim_end().len())
 }
 
-/// Searches options whose value is the next word or is attached to a short option.
+/// Adds the values of password options to `parts`. A value is either the next word or attached to a
+/// short option.
 fn in_command_line(text: &str, parts: &mut Parts) {
     let starts_word = |at: &usize| *at == 0 || text[..*at].ends_with(char::is_whitespace);
     for at in text.match_indices('-').map(|(at, _)| at).filter(starts_word) {

@@ -1,18 +1,17 @@
-//! Which alert agents hear of what happened, and in which words: the environment that Pacemaker's
-//! alert agents are written for.
+//! Selects the alert agents to call for an event and builds their Pacemaker-compatible environment.
 //!
-//! Operations are told on the node that ran them, attributes on the node that has them; nodes that come
-//! and go, and fencings, on all members.
+//! Operation and attribute alerts are sent on the affected node. Membership and fencing alerts are
+//! sent on all members.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use model::{AgentAction, ExecStatus, Interval, NodeId, NodeName, OcfCode, OpRecord, WallTime};
 
-/// Something that alerts are about.
+/// An event that can trigger alerts.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Happened {
-    /// A node has come, or is gone.
+    /// A node has joined or left.
     Node { id: NodeId, name: NodeName, is_member: bool },
     /// A fencing has ended.
     Fencing { target: String, action: String, by: String, origin: String, failure: Option<String> },
@@ -22,37 +21,40 @@ pub enum Happened {
     Attribute { node: String, name: String, value: String },
 }
 
-/// An agent that is to be called.
+/// A pending call of an alert agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AlertCall {
-    /// The alert's and the recipient's ids: calls with the same one keep their order.
+    /// The alert ID and recipient ID. Calls with the same value run in order.
     pub id: String,
-    /// The program.
+    /// The path of the agent.
     pub path: String,
-    /// What it gets besides the time, the order and its own node.
+    /// The agent's environment, without the timestamp, sequence number and local node variables.
     pub environment: BTreeMap<String, String>,
-    /// How the time is written (`date`'s letters).
+    /// The timestamp format, in the syntax of `date`.
     pub time_format: String,
-    /// Milliseconds until it is killed.
+    /// The time after which the agent is killed.
     pub timeout_ms: u64,
 }
 
-/// What the path of an alert begins with that needs no script (`systole:mail`).
+/// The path prefix of built-in alerts, such as `systole:mail`.
 pub const OWN_ALERTS: &str = "systole:";
 
-/// Those that one member sends for all. A file is written on each host.
+/// The built-in alerts that only one member sends for a cluster-wide event. The file alert is
+/// written on every host.
 const SENT_ONCE: [&str; 2] = ["systole:mail", "systole:webhook"];
 
-/// How long an agent may take where nothing else is said.
+/// The default timeout of an alert agent.
 const TIMEOUT_MS: u64 = 30_000;
 
-/// How the time is written where nothing else is said.
+/// The default timestamp format.
 const TIME_FORMAT: &str = "%H:%M:%S.%06N";
 
 impl Happened {
-    /// Tells whether alerts are sent for an operation. A probe with the expected result sends none.
+    /// Returns `true` if an operation result triggers alerts. A probe with the expected result does
+    /// not.
     ///
-    /// The executor reports a recurring monitor when it first ends and when its result changes.
+    /// The executor reports a recurring monitor after its first run and whenever its result
+    /// changes.
     pub fn is_worth_telling(record: &OpRecord) -> bool {
         let went_well = record.status == ExecStatus::Done && record.rc == record.target_rc();
         let ended = !matches!(record.status, ExecStatus::Pending | ExecStatus::Cancelled);
@@ -69,7 +71,7 @@ impl Happened {
         }
     }
 
-    /// Tells whether each member hears of it by itself.
+    /// Returns `true` if every member observes this event independently.
     fn is_told_by_all(&self) -> bool {
         matches!(self, Self::Node { .. } | Self::Fencing { .. })
     }
@@ -118,10 +120,11 @@ impl Happened {
         all.into_iter().map(|(name, value)| (format!("CRM_alert_{name}"), value)).collect()
     }
 
-    /// Tells whether an alert wants to hear of this.
+    /// Returns `true` if the `select` element of `alert` matches this event.
     fn is_selected(&self, alert: &Element) -> bool {
         let Some(select) = alert.child("select") else {
-            // attributes change all the time; the states of real servers are ones that people want to know
+            // Attributes change too often to alert by default. The health of the load balancer's
+            // real servers is the exception.
             return match self {
                 Self::Attribute { name, .. } => name.starts_with(director::service::ATTRIBUTE),
                 Self::Node { .. } | Self::Fencing { .. } | Self::Operation { .. } => true,
@@ -139,8 +142,10 @@ impl Happened {
     }
 }
 
-/// Returns whom the configuration wants told. Every member calls agents for what concerns the cluster, since
-/// an agent may note it on its host; a mail is sent by one of them.
+/// Returns the alert agent calls that the configuration requires for an event.
+///
+/// Every member calls agents for cluster-wide events, because an agent may record them locally.
+/// Only the first member sends the built-in mail and webhook alerts for such events.
 pub fn calls(
     config: &Element,
     happened: &Happened,
@@ -174,7 +179,7 @@ fn call(
     happened: &Happened,
     now: WallTime,
 ) -> Option<AlertCall> {
-    // what a recipient says goes before what its alert says
+    // The recipient's values override the alert's values.
     let values = |set: &str| {
         let mut all = pengine::values(config, alert, set, now);
         all.extend(recipient.into_iter().flat_map(|one| pengine::values(config, one, set, now)));
@@ -186,7 +191,7 @@ fn call(
     }
     let mut environment = values("instance_attributes");
     environment.extend(happened.environment());
-    // A script gets the real value. Our own alerts send it out of the cluster.
+    // Built-in alerts send the value outside the cluster, so mask it. Scripts get the real value.
     if let Happened::Attribute { name, value, .. } = happened
         && alert.get("path").is_some_and(|path| path.starts_with(OWN_ALERTS))
     {
@@ -206,7 +211,7 @@ fn call(
     })
 }
 
-/// Returns the nodes that have come or gone from one set of members to the next.
+/// Returns an event for each node that joined or left between two sets of members.
 pub(super) fn changes(
     before: &BTreeMap<NodeId, model::Member>,
     after: &BTreeMap<NodeId, model::Member>,

@@ -1,9 +1,9 @@
-//! Questions of tools: what is decided here, what is sent to the DC, and that each gets an answer
-//! even when a link breaks, the DC changes, or the log ends.
+//! Handles requests from tools, either locally or by forwarding them to the DC. Every request gets
+//! a response, even if a link breaks, the DC changes or the replicated log stops.
 //!
-//! A question keeps its number for as long as its DC decides, so that it can be sent again after a
-//! link broke: a DC that has heard it does nothing twice. Numbers begin at a random one, so that
-//! an answer to a former incarnation of this node daemon is not taken for one to this.
+//! A forwarded request keeps its ID while the DC stays the same, so it can be resent after a link
+//! failure and the DC can detect the duplicate. IDs start at a random value so that responses to an
+//! earlier incarnation of this daemon do not match new requests.
 
 use crmd::core::attributes;
 use crmd::core::interface::{Cleanup, Duty};
@@ -67,7 +67,8 @@ impl NodeCore {
         }
     }
 
-    /// Decides what a tool here asks, or sends it to the DC.
+    /// Executes a local tool's request if this node is the DC or coordinator, and otherwise
+    /// forwards it to the DC.
     fn ask(&mut self, now: Now, id: ToolId, what: Ask, out: &mut Vec<Output>) {
         if let Ask::Change(change) = &what
             && let Err(outcome) = size::admit_text(&change.xml)
@@ -99,7 +100,8 @@ impl NodeCore {
         }
     }
 
-    /// Why nothing can be decided now, and who is missing.
+    /// Returns the error for a request that cannot be handled because there is no DC. The message
+    /// names the reason and any missing nodes.
     pub(super) fn nobody_decides(&self) -> Outcome {
         if let Some(reason) = self.log_stopped() {
             return Outcome::refused(
@@ -137,7 +139,7 @@ impl NodeCore {
         )
     }
 
-    /// Decides what was asked of the DC.
+    /// Executes a request as the DC or coordinator.
     pub(super) fn decide(
         &mut self,
         now: Now,
@@ -183,7 +185,8 @@ impl NodeCore {
         }
     }
 
-    /// Tries a change on a copy and proposes what it makes of the configuration.
+    /// Starts a job that applies a change to a copy of the configuration and proposes the result to
+    /// the replicated log.
     pub(super) fn change(
         &mut self,
         now: Now,
@@ -208,8 +211,8 @@ impl NodeCore {
         self.begin(now, Task::Change { asker, change, from, client, time: now.wall }, out);
     }
 
-    /// Answers who asked for what is there already: at once if the log has it, else together with
-    /// the change that brings it, since that one may yet come to nothing.
+    /// Responds to a change request that has no effect. If an earlier change is still uncommitted,
+    /// the response waits for it, because that change may yet be rejected.
     pub(super) fn answer_unchanged(
         &mut self,
         asker: Asker,
@@ -271,8 +274,8 @@ impl NodeCore {
         self.answer(asker, Outcome::done(), out);
     }
 
-    /// Tells whether some node did something with a resource: one that was deleted while it could not
-    /// be stopped has nothing else left.
+    /// Returns `true` if any node has an operation history for `resource`. The history is the only
+    /// trace of a resource that was deleted after a failed stop.
     fn has_history(&self, resource: &ResourceId) -> bool {
         let nodes = self.controller.status().children();
         let histories = nodes.filter_map(|node| node.at(&["lrm", "lrm_resources"]));
@@ -296,7 +299,8 @@ impl NodeCore {
         self.answer(asker, Outcome::done(), out);
     }
 
-    /// Answers those who wait for a time without a transition: only who decides knows of one.
+    /// Responds to `WaitIdle` requests that have completed or timed out. A plain member forwards
+    /// them instead, because only the DC or coordinator knows about transitions.
     pub(super) fn answer_waiters(&mut self, now: Now, out: &mut Vec<Output>) {
         let decides = self.duty() != Duty::Member;
         if decides {
@@ -316,7 +320,8 @@ impl NodeCore {
         if waited.is_empty() && late.is_empty() {
             return;
         }
-        // a sentence for each of what may be thousands of operations, so not for each of their results
+        // Computing the obstacles formats a sentence for each of possibly thousands of operations,
+        // so do it only when a response is due.
         let obstacles = if decides && asked { self.obstacles(now) } else { String::new() };
         let busy = "the cluster is still working on it";
         let still_busy =
@@ -330,8 +335,8 @@ impl NodeCore {
         }
     }
 
-    /// Returns what the DC waits for as an element, so that every node can show it; empty where
-    /// there is nothing.
+    /// Returns the conditions that the DC is waiting for as XML that any node can display, or an
+    /// empty string if there are none.
     fn obstacles(&self, now: Now) -> String {
         let waiting = self.waiting(now);
         if waiting.is_empty() {
@@ -344,7 +349,7 @@ impl NodeCore {
         all.to_xml()
     }
 
-    /// Answers another node, and remembers the answer: it may get lost with the link.
+    /// Sends a response to another node and caches it for resending after a link failure.
     pub(super) fn answer_peer(
         &mut self,
         node: NodeId,
@@ -365,7 +370,8 @@ impl NodeCore {
     ///
     /// A change is committed when a majority has it on disk, and the disk of this node may be slower.
     pub fn log_progress(&self) -> LogProgress {
-        // the DC acknowledges a change after applying it, and a stopped log never catches up
+        // The DC need not wait, because it acknowledges a change only after applying it. A stopped
+        // log never catches up.
         let is_follower = self.duty() != Duty::Dc && self.log_stopped().is_none();
         let committed = self.consensus.committed_index().max(self.questions.dc_applied());
         LogProgress {
@@ -374,21 +380,21 @@ impl NodeCore {
         }
     }
 
-    /// The link to a node is new: answers may have been lost with the old one.
+    /// Resends cached responses to a node after a reconnection.
     pub(super) fn repeat_answers(&self, to: NodeId, out: &mut Vec<Output>) {
         for (id, outcome) in self.questions.answers(to) {
             self.send_answer(to, id, outcome.clone(), out);
         }
     }
 
-    /// The link to the DC is new: questions may have been lost with the old one.
+    /// Resends pending requests to the DC after a reconnection or a change of DC.
     pub(super) fn repeat_questions(&self, dc: NodeId, out: &mut Vec<Output>) {
         for (id, what) in self.questions.forwarded() {
             self.send(dc, PeerMessage::Ask { id, what: what.clone() }, out);
         }
     }
 
-    /// Another node asks, perhaps again.
+    /// Handles a request from another node. A duplicate is not executed again.
     pub(super) fn take_question(
         &mut self,
         now: Now,
@@ -411,11 +417,12 @@ impl NodeCore {
         }
     }
 
-    /// The DC answers.
+    /// Passes the DC's response to the tool that sent the request.
     pub(super) fn take_answer(&mut self, id: u64, outcome: Outcome, out: &mut Vec<Output>) {
         if let Some(id) = self.questions.take_forwarded(id) {
             let outcome = match self.log_stopped() {
-                // trying again would not help: nothing newer will come here
+                // A retry would not help, because this node no longer receives configuration
+                // updates.
                 Some(reason) if outcome.code == ExitCode::Old => Outcome::refused(
                     ExitCode::IoErr,
                     format!(
@@ -429,8 +436,8 @@ impl NodeCore {
         }
     }
 
-    /// Another node decides than before, or none: what came of what the old one was asked cannot be
-    /// known; only what changes nothing is asked again.
+    /// Handles a change or loss of the DC. Read-only requests are resent. Other pending requests
+    /// fail, because their outcome is unknown.
     pub(super) fn ask_the_new_dc(&mut self, now: Now, out: &mut Vec<Output>) {
         for id in self.questions.dc_changed(now.monotonic) {
             let text =
@@ -443,10 +450,12 @@ impl NodeCore {
         }
     }
 
-    /// Tells whether a node's offer is the one to take.
+    /// Checks that the existing `cib.xml` offered by node `from` should become the cluster's
+    /// configuration.
     ///
     /// # Errors
-    /// Why not: `TempFail` when it is to be asked again, since a newer one may be on its way.
+    /// Returns `Old` if the cluster is already configured. Returns `TempFail`, which the caller
+    /// should retry, if another member has or may have a newer file.
     pub(super) fn may_take_over(&self, from: NodeId) -> Result<(), Outcome> {
         if !take_over::is_unconfigured(self.store.head()) {
             let text = "the cluster has a configuration already";
@@ -456,8 +465,8 @@ impl NodeCore {
             .map_or(Ok(()), |text| Err(Outcome::refused(ExitCode::TempFail, text)))
     }
 
-    /// Delays the first change of a new log while a member is about to offer its configuration, which that change
-    /// would shut out.
+    /// Delays the first change to a new cluster while a member is about to offer its existing
+    /// `cib.xml`. After that change, the offer would be rejected.
     fn may_configure(&mut self, now: Now) -> Result<(), Outcome> {
         let head = self.store.head();
         let present = Some(take_over::offer(cib::Version::of(head)));
@@ -478,8 +487,8 @@ impl NodeCore {
         Err(Outcome::refused(ExitCode::TempFail, text))
     }
 
-    /// Returns the version of what a node has from before there was a log; `None` while it has not
-    /// said so.
+    /// Returns the version of the `cib.xml` that a node had before the replicated log was created.
+    /// The outer `None` means that the node has not reported yet.
     fn offer_of(&self, node: NodeId) -> Option<Option<Offer>> {
         if node == self.settings.me {
             return Some(self.settings.found.map(take_over::offer));
@@ -487,7 +496,8 @@ impl NodeCore {
         self.consensus.offer_of(node)
     }
 
-    /// Says whose offer is to be waited for, if there is a newer one, or may be.
+    /// Returns a reason to wait if another member has, or may have, a newer `cib.xml` than node
+    /// `from`.
     fn newer_offer(&self, from: NodeId) -> Option<String> {
         let own = self.offer_of(from).flatten();
         let others = self.view.members.keys().filter(|node| **node != from);
@@ -495,7 +505,7 @@ impl NodeCore {
             let name = self.name_of(*node);
             match self.offer_of(*node) {
                 None => Some(format!("{name} has not said yet which configuration it has")),
-                // of equal ones that of the lower node counts
+                // If the versions are equal, the lower node ID wins.
                 Some(theirs @ Some(_)) if (theirs, from) > (own, *node) => {
                     Some(format!("{name} has a newer configuration"))
                 }

@@ -1,4 +1,4 @@
-//! A tool's change of the configuration, tried on a copy.
+//! Applies a tool's change request to a copy of the configuration.
 
 use cib::Element;
 use cib::acl::Permissions;
@@ -9,10 +9,10 @@ use model::ExitCode;
 
 use super::message::{Change, Outcome};
 
-/// Returns the document a change makes of `head`.
+/// Returns the CIB that results from applying `change` to `head`.
 ///
 /// # Errors
-/// The outcome its asker gets instead; nothing is changed.
+/// Returns the outcome to send to the caller if the change is rejected.
 pub(super) fn make(head: &Element, change: &Change) -> Result<Element, Outcome> {
     let version = Version::of(head);
     let base = format!("{}.{}", version.admin_epoch, version.epoch);
@@ -34,9 +34,11 @@ pub(super) fn make(head: &Element, change: &Change) -> Result<Element, Outcome> 
     Ok(document)
 }
 
-/// Keeps a cluster that moves from or to Pacemaker in maintenance mode until a tool has checked the plan.
+/// Keeps a cluster that is migrating from or to Pacemaker in maintenance mode until a tool has
+/// checked the pending transition.
 ///
-/// The tool answers [`ExitCode::Unsafe`] with that check. It looks at the stored configuration, and must see all of it.
+/// The tool runs that check when it receives [`ExitCode::Unsafe`]. The check needs read access to
+/// the whole stored configuration.
 fn guard_move(head: &Element, document: &mut Element, change: &Change) -> Result<(), Outcome> {
     let code = match Effect::of(head, document) {
         Effect::None => return Ok(()),

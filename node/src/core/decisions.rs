@@ -1,8 +1,9 @@
-//! Standby and maintenance that an operator decides while nobody can write the configuration.
+//! Standby and maintenance settings that an operator makes while the configuration is read-only for
+//! lack of quorum.
 //!
-//! The nodes that are here keep such a decision beside the configuration, and act on both. It belongs to
-//! one version of the configuration: when there is a DC again, that one writes it, unless anything was
-//! changed since. So it overrides nothing newer, however late the node comes back that still has it.
+//! The reachable nodes store each such decision separately and overlay it on the configuration. A
+//! decision applies to one configuration version. The next DC writes it to the CIB unless the
+//! configuration has changed since, so a node that returns late cannot override newer changes.
 
 use std::collections::BTreeMap;
 
@@ -12,29 +13,28 @@ use serde::{Deserialize, Serialize};
 
 use super::wishes;
 
-/// What can be decided of a node, and of the whole cluster.
+/// The node attributes that can be set without quorum.
 pub(super) const OF_A_NODE: [&str; 2] = ["standby", "maintenance"];
 pub(super) const OF_THE_CLUSTER: &str = "maintenance-mode";
 
-/// What an operator wants.
+/// The node attribute or cluster property that a decision sets.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Subject {
-    /// A node's name; none = the cluster.
+    /// The node's name, or `None` for a cluster property.
     pub node: Option<String>,
     /// `standby`, `maintenance` or `maintenance-mode`.
     pub name: String,
 }
 
-/// One decision.
+/// A standby or maintenance setting made without quorum.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Decision {
-    /// Of what.
     pub subject: Subject,
-    /// None = it is taken away.
+    /// The new value, or `None` to remove the setting.
     pub value: Option<String>,
-    /// `admin_epoch` and `epoch` of the configuration it was made on.
+    /// The `admin_epoch` and `epoch` of the configuration on which the decision was made.
     pub(super) base: (u64, u64),
-    /// When, in milliseconds: the last one counts.
+    /// The timestamp in milliseconds. The latest decision for a subject wins.
     pub(super) at: i64,
 }
 
@@ -46,7 +46,7 @@ impl std::fmt::Display for Decision {
     }
 }
 
-/// All decisions that nobody has written yet.
+/// The decisions that have not been written to the CIB yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Decisions(BTreeMap<Subject, Decision>);
 
@@ -56,13 +56,14 @@ pub(super) fn base_of(document: &Element) -> (u64, u64) {
 }
 
 impl Decisions {
-    /// Reads what [`Decisions::text`] has written; nothing where that is damaged.
+    /// Parses the output of [`Decisions::text`]. Returns an empty set if the text is corrupt.
     pub(super) fn read(text: &str) -> Self {
         let all: Vec<Decision> = serde_json::from_str(text).unwrap_or_default();
         Self(all.into_iter().map(|one| (one.subject.clone(), one)).collect())
     }
 
-    /// Returns the time of a new decision: later than all before it, whatever the clocks of the nodes say.
+    /// Returns a timestamp later than that of every known decision, even if the nodes' clocks
+    /// disagree.
     pub(super) fn time_after(&self, now: i64) -> i64 {
         let last = self.0.values().map(|decision| decision.at).max();
         last.map_or(now, |last| now.max(last.saturating_add(1)))
@@ -76,7 +77,7 @@ impl Decisions {
         if self.0.is_empty() {
             return String::new();
         }
-        // strings and numbers always serialise
+        // Serializing strings and numbers cannot fail.
         serde_json::to_string(&self.list()).unwrap_or_default()
     }
 
@@ -84,7 +85,7 @@ impl Decisions {
         self.0.is_empty()
     }
 
-    /// Takes decisions over, the last one of each subject; returns whether one was new.
+    /// Merges `decisions`, keeping the latest for each subject. Returns `true` if anything changed.
     pub(super) fn take(&mut self, decisions: Vec<Decision>) -> bool {
         let mut changed = false;
         for new in decisions {
@@ -97,12 +98,12 @@ impl Decisions {
         changed
     }
 
-    /// Returns all of them, by subject.
+    /// Returns all decisions, ordered by subject.
     pub(super) fn all(&self) -> impl Iterator<Item = &Decision> {
         self.0.values()
     }
 
-    /// Has a document say what was decided on its version.
+    /// Applies the decisions that were made on `document`'s version to `document`.
     pub(super) fn lay_over(&self, document: &mut Element) {
         let base = base_of(document);
         for decision in self.0.values().filter(|decision| decision.base == base) {
@@ -110,8 +111,8 @@ impl Decisions {
         }
     }
 
-    /// Makes the next version of a document, which says what was decided on this one. There is a next one even where
-    /// that changes nothing: it tells all nodes that the decisions are over.
+    /// Applies the current decisions to `document` to form its next version. If they change
+    /// nothing, increments the epoch so that all nodes still discard them.
     pub(super) fn write_next(&self, document: &mut Element) {
         let base = base_of(document);
         if !self.0.values().any(|decision| decision.base == base) {
@@ -124,8 +125,8 @@ impl Decisions {
         }
     }
 
-    /// Takes those out that were made on another version than this document has, and returns which of
-    /// them it does not say.
+    /// Removes the decisions made on a version other than `document`'s. Returns the removed
+    /// decisions whose value `document` does not have.
     pub(super) fn take_ended(&mut self, document: &Element) -> Vec<Decision> {
         let base = base_of(document);
         let mut ended = Vec::new();
@@ -140,7 +141,8 @@ impl Decisions {
     }
 }
 
-/// Returns where the sets are that a subject may be in, what they are called, and the id of a new one.
+/// Returns the parent element of the attribute sets for `subject`, the sets' element name, and the
+/// ID to use for a new set.
 fn place<'a>(
     document: &'a mut Element,
     subject: &Subject,

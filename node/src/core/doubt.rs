@@ -1,8 +1,8 @@
-//! A DC that was late: another node may lead by now, so a quorum is asked before anything else is done.
+//! Suspends a DC after a stall until a quorum confirms that it is still the raft leader.
 //!
-//! On a busy machine that happens every few seconds, and almost always the quorum confirms it. So the DC
-//! stays the DC: what its controller would hear, and what it is asked, waits for the answer. If another node
-//! leads, this one stops deciding before it hears any of it.
+//! On a busy machine this happens every few seconds and is almost always confirmed, so the DC does
+//! not step down. Controller events and requests are postponed until the result is known. If
+//! another node has become leader, the controller steps down before it sees the postponed events.
 
 use crmd::core::interface::Duty;
 use crmd::core::{Event, Now};
@@ -11,7 +11,7 @@ use super::interface::Output;
 use super::node_core::{NodeCore, Work};
 
 impl NodeCore {
-    /// Tells whether this node was the DC when it was late, and no quorum has said yet that it still is.
+    /// Returns `true` if this node stalled as DC and no quorum has confirmed its leadership since.
     pub(super) fn is_in_doubt(&self) -> bool {
         self.duty() == Duty::Dc && self.leads_as_before() && !self.consensus.leadership().acting
     }
@@ -41,7 +41,7 @@ impl NodeCore {
         self.queue.extend(effects.into_iter().map(Work::Controller));
     }
 
-    /// The answer may be there: goes on with what has waited for it.
+    /// Processes the postponed events and requests once leadership has been confirmed or lost.
     pub(super) fn end_doubt(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.is_in_doubt() {
             return;

@@ -1,4 +1,5 @@
-//! Where what one part says reaches the others.
+//! Routes the effects of each component (consensus, controller, attributes) to the other
+//! components.
 
 use std::sync::Arc;
 
@@ -38,7 +39,7 @@ impl NodeCore {
                 self.leadership = leadership;
                 if leadership.leader.is_some() {
                     self.count_in(now, out);
-                    // entries may have been applied before it was known who leads
+                    // Entries may have been applied before the leader was known.
                     if !self.unwritten.decisions.is_empty() {
                         self.end_decisions(out);
                         self.tell_controller_config(now);
@@ -70,10 +71,10 @@ impl NodeCore {
         }
     }
 
-    /// Carries out an effect that changes the store or reads all of it.
+    /// Executes a raft effect that modifies the store or reads all of it.
     pub(super) fn do_to_store(&mut self, now: Now, effect: raft::Effect, out: &mut Vec<Output>) {
         match effect {
-            // it would be applied to what lacks the entry before it
+            // The store lacks the previous entry, so this one cannot be applied.
             raft::Effect::Commit { .. } if self.log_stopped().is_some() => {}
             raft::Effect::Commit { index: _, term: _, generation: _, data, proposal } => {
                 self.begin(now, Task::Apply { data, proposal }, out);
@@ -99,7 +100,8 @@ impl NodeCore {
         }
     }
 
-    /// The cluster's configuration replaces this node's, which begins anew.
+    /// Archives and clears this node's store because the log of node `winner` replaces the local
+    /// one.
     fn reset(
         &mut self,
         now: Now,
@@ -112,7 +114,8 @@ impl NodeCore {
             raft::ResetReason::Diverged => "diverged",
             raft::ResetReason::Stillborn => "stillborn",
         };
-        // the other two lose nothing that the cluster had acknowledged, nor does one that only met the other again
+        // Warn only about real loss. A stale or never-started log has no acknowledged changes to
+        // lose, and neither has a diverged log with an unchanged configuration.
         let is_lost = || self.going_alone.has_changed(self.store.committed());
         if reason == raft::ResetReason::Diverged && is_lost() {
             let name = self.name_of(winner);
@@ -138,11 +141,12 @@ impl NodeCore {
         self.tell_records(now);
     }
 
-    /// Ends this node's part in the log, and says so; resources and heartbeats go on.
+    /// Stops this node's participation in the replicated log and logs a warning. Resources and
+    /// heartbeats continue.
     pub(super) fn stop_log(&mut self, now: Now, reason: &str, out: &mut Vec<Output>) {
         out.push(Output::Warn(format!("this node takes no part in the log any more: {reason}")));
         if self.stopped_log.stop(reason) {
-            // it must not vote for what it cannot apply
+            // This node must not acknowledge entries that it cannot apply.
             let error = reason.to_owned();
             self.tell_consensus(now, raft::Event::PersistFailed { seq: 0, error });
         }
@@ -151,7 +155,7 @@ impl NodeCore {
         }
     }
 
-    /// A committed entry was applied, or could not be.
+    /// Handles the result of applying a committed log entry.
     pub(super) fn applied(
         &mut self,
         now: Now,
@@ -187,7 +191,7 @@ impl NodeCore {
         }
     }
 
-    /// Tells the controller and the disk of the committed configuration.
+    /// Saves the committed configuration to disk and distributes it to all components.
     pub(super) fn tell_config(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.is_opening {
             return;
@@ -271,7 +275,8 @@ impl NodeCore {
             Some(Pending::GoOn(wanted)) => {
                 let outcome = self.why_not_going_on(&reason);
                 out.push(Output::Reply { id: wanted.tool, outcome });
-                // it may have been on its way without an operator
+                // This request may have displaced an automatic attempt to continue alone, so
+                // schedule another.
                 self.going_alone.retry(now.monotonic);
             }
             Some(Pending::Record) | None => {}
@@ -361,7 +366,8 @@ impl NodeCore {
                     && changed.name == controller::SHUTDOWN
                     && changed.value.is_some();
                 if leaves && !self.is_leaving() {
-                    // a former incarnation of this node daemon had asked; this one stays
+                    // An earlier incarnation of this daemon requested the shutdown, but this
+                    // incarnation is staying.
                     let Changed { node, set, name, value: _ } = changed.clone();
                     let stay = SetAttribute {
                         node,
@@ -388,7 +394,7 @@ impl NodeCore {
         }
     }
 
-    /// Writes what the controller wants the configuration to say.
+    /// Starts a job that writes the controller's requested updates to the configuration.
     pub(super) fn configure(&mut self, now: Now, mut wishes: Vec<Wish>, out: &mut Vec<Output>) {
         wishes.retain(|wish| !self.nodelist.is_premature(wish));
         let client = format!("{}/controller", self.name_of(self.settings.me));
@@ -396,15 +402,16 @@ impl NodeCore {
         self.begin(now, Task::Configure { wishes, seed, client, time }, out);
     }
 
-    /// Works out what this node decides, and tells the controller when that has changed.
+    /// Determines this node's role (DC, coordinator or member) and notifies the controller if it
+    /// has changed.
     pub(super) fn update_duty(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.is_in_doubt() {
             return;
         }
         let log = (self.leadership.generation, self.leadership.term);
-        // who comes to decide must know all that the log says
+        // A new DC must first have applied every committed log entry.
         let knows = self.mandate.is_of(log) || !self.jobs.is_behind();
-        // after a standstill the other node of a pair may be back in a moment
+        // After a local stall, the other node of a two-node cluster may reappear shortly.
         let may_judge =
             self.duty() == Duty::Coordinator || !self.listening.is_active(now.monotonic);
         let (duty, mandate) =
@@ -433,13 +440,14 @@ impl NodeCore {
             self.note_who_went(out);
         }
         if duty == Duty::Dc {
-            // a coordinator must ask the fencer: the answer lets the survivor of a pair go on alone
+            // Only a DC gets this shortcut. A coordinator must request the fencing, because the
+            // result allows the survivor of a two-node cluster to continue alone.
             self.tell_who_is_off(now);
             self.tell_who_is_cut_off(now);
         }
     }
 
-    /// Returns the members of the view but this node.
+    /// Returns the current members other than this node.
     pub(super) fn others(&self) -> Vec<NodeId> {
         self.view.members.keys().copied().filter(|node| *node != self.settings.me).collect()
     }
@@ -448,7 +456,7 @@ impl NodeCore {
         out.push(Output::Send { to, message, snapshot: false });
     }
 
-    /// Answers whoever asked.
+    /// Sends `outcome` to the tool or peer that made the request.
     pub(super) fn answer(&mut self, asker: Asker, outcome: Outcome, out: &mut Vec<Output>) {
         match asker {
             Asker::Tool(id) => out.push(Output::Reply { id, outcome }),
@@ -457,7 +465,7 @@ impl NodeCore {
         }
     }
 
-    /// Returns a node's name, or its number in words when corosync.conf does not know it.
+    /// Returns a node's name, or `node <ID>` if the name is unknown.
     pub(super) fn name_of(&self, node: NodeId) -> String {
         let removed = || self.controller.seen_nodes().find(|seen| seen.0 == node);
         match self.settings.nodelist.get(&node) {

@@ -1,4 +1,4 @@
-//! What this node notes in the journal, and how members tell each other what they missed.
+//! Records events in the journal and synchronizes the journal between members.
 
 use cib::secrets::{self, Masking};
 use crmd::core::Now;
@@ -13,21 +13,21 @@ use super::journal::{JournalMessage, describe_change};
 use super::message::PeerMessage;
 use super::node_core::NodeCore;
 
-/// The parts of a longer patch are not looked at.
+/// The size limit above which a patch's individual changes are not described in the journal.
 const PATCH_BYTES_MAX: usize = 64 << 10;
 
 impl NodeCore {
-    /// Takes up what this node kept on its disk.
+    /// Restores the events that this node saved on disk.
     pub fn recall_events(&mut self, events: Vec<Event>) {
         self.journal.recall(events);
     }
 
-    /// Takes the fencing history that this node kept on its disk.
+    /// Restores the fencing history that this node saved on disk.
     pub fn recall_fencings(&mut self, archive: stonithd::core::Archive) {
         self.fencer.recall(archive);
     }
 
-    /// Notes what happened, here and on the other members.
+    /// Records an event in the local journal and sends it to the other members.
     pub(super) fn note(&mut self, entry: JournalEntry, out: &mut Vec<Output>) {
         let event = self.journal.note(self.settings.me, &entry);
         for node in self.others() {
@@ -40,13 +40,13 @@ impl NodeCore {
         out.push(Output::Journal(entry));
     }
 
-    /// Notes what happened to this node only.
+    /// Records a warning about this node in the journal.
     pub(super) fn note_here(&mut self, now: Now, text: String, out: &mut Vec<Output>) {
         let node = NodeName::from(self.name_of(self.settings.me).as_str());
         self.note(JournalEntry { time: now.wall, what: What::Warned { node, text } }, out);
     }
 
-    /// Notes the warnings that one input led to; they are in the outputs from `from` on.
+    /// Records every warning in `out[from..]` in the journal.
     pub(super) fn note_warnings(&mut self, now: Now, from: usize, out: &mut Vec<Output>) {
         let new = out.get(from..).unwrap_or_default().iter();
         let texts: Vec<String> = new
@@ -61,7 +61,8 @@ impl NodeCore {
         }
     }
 
-    /// This node begins to decide: notes who went before, the last DC above all, since nobody else has.
+    /// Records the node departures that are missing from the journal when this node becomes DC or
+    /// coordinator. Typically this is the loss of the previous DC.
     pub(super) fn note_who_went(&mut self, out: &mut Vec<Output>) {
         for (node, time) in self.journal.gone() {
             let name = self.name_of(node);
@@ -75,12 +76,12 @@ impl NodeCore {
         }
     }
 
-    /// Returns when a node was lost or left, if it did not come back since.
+    /// Returns the time at which a node was lost or left, or `None` if it has returned since.
     pub fn away(&self, node: &NodeName) -> Option<Away> {
         self.journal.away(node.as_str())
     }
 
-    /// Notes a change of the configuration that was just applied.
+    /// Records the configuration change that was just applied, if this node is the DC.
     pub(super) fn note_change(&mut self, out: &mut Vec<Output>) {
         let Some((before, change)) = self.store.take_change() else { return };
         if self.duty() != Duty::Dc {
@@ -102,13 +103,14 @@ impl NodeCore {
         }
     }
 
-    /// A member is new, or what was sent to it may be lost: exchanges with it what one of both missed.
+    /// Starts a two-way journal synchronization with a new or reconnected member.
     pub(super) fn exchange_events(&mut self, node: NodeId, out: &mut Vec<Output>) {
         self.journal.set_up_to_date(node, false);
         self.tell_what_events_are_here(node, true, out);
     }
 
-    /// Others are gone, and may have told some members more than others.
+    /// Requests missing events from all members after a node has left, because its last events may
+    /// have reached only some of them.
     pub(super) fn complete_events(&self, out: &mut Vec<Output>) {
         for node in self.others() {
             self.tell_what_events_are_here(node, false, out);
@@ -153,7 +155,7 @@ impl NodeCore {
 
 #[cfg(test)]
 impl NodeCore {
-    /// Counts the events that say this.
+    /// Counts the journal events whose text contains `part`.
     pub(super) fn times_noted(&self, part: &str) -> usize {
         let texts = self.journal.kept().filter_map(|event| Some(event.told()?.text));
         texts.filter(|text| text.contains(part)).count()

@@ -1,4 +1,4 @@
-//! An executor for stories.
+//! A fake executor for tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use model::{
     OpRecord, Operation, OperationName, ResourceId, WallTime,
 };
 
-/// An executor that does everything at once.
+/// A fake executor that completes every operation immediately.
 #[derive(Debug)]
 pub(super) struct Executor {
     pub(super) id: ExecutorId,
@@ -17,11 +17,11 @@ pub(super) struct Executor {
     pub(super) quorate: bool,
     pub(super) reports: u64,
     pub(super) calls: i64,
-    /// They hear nothing.
+    /// `true` if the executor ignores all commands.
     pub(super) deaf: bool,
-    /// What cannot be stopped.
+    /// The resources whose stop fails.
     pub(super) stubborn: BTreeSet<ResourceId>,
-    /// What was carried out: `start a`.
+    /// The executed operations, such as `start a`.
     pub(super) done: Vec<String>,
 }
 

@@ -1,9 +1,9 @@
-//! Where the fencer meets the other parts: the controller and tools want nodes fenced, the log of a
-//! pair needs to know that the other node is off.
+//! Connects the fencer to the controller, the tools and the replicated log.
 //!
-//! The survivor of a pair cannot write the log, which needs both. It decides as a coordinator until
-//! then: its plan has the other node fenced. From the request to the result nothing counts that the
-//! other node's log says. Then this node becomes the only voter, and the DC.
+//! The survivor of a two-node cluster cannot write the log, which needs both voters. It acts as a
+//! coordinator and schedules the fencing of the other node, whose raft messages it ignores while
+//! the fencing is pending. After the fencing succeeds, the survivor becomes the only voter and the
+//! DC.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ use super::interface::Output;
 use super::message::{FenceWish, Outcome, PeerMessage, ToolId};
 use super::node_core::{NodeCore, Work};
 
-/// A fencing that ended no longer than this ago is news.
+/// The maximum age of a finished fencing that still triggers an alert.
 const RECENT_MS: u64 = 60_000;
 
 impl NodeCore {
@@ -56,13 +56,15 @@ impl NodeCore {
         }
     }
 
-    /// Tells the controller the view and the nodes that are being fenced. See [`super::state::Admitted`].
+    /// Sends the membership view and the current fencing targets to the controller. See
+    /// [`super::state::Admitted`].
     pub(super) fn admit_members(&mut self, now: Now) {
         let targets: BTreeSet<NodeId> = self.fencer.targets().filter_map(|one| one.node).collect();
         let is_target = |node| targets.contains(&node);
         let view = self.admitted.filter(self.view.clone(), self.settings.me, is_target);
         if self.consensus.voters().len() == 2 {
-            // A hidden boot that had met this log could go on alone, and this node would not fence it.
+            // Block the raft messages of a node that is hidden from the controller. Otherwise it
+            // could sync with this log and continue alone, and this node would not fence it.
             for node in self.others().into_iter().filter(|node| !view.members.contains_key(node)) {
                 self.tell_consensus(now, raft::Event::Condemned { node, condemned: true });
             }
@@ -73,8 +75,8 @@ impl NodeCore {
         self.tell_controller(now, controller::Event::BeingFenced(targets));
     }
 
-    /// Tells the DC that a lost node has rebooted while an agent is still acting on it. The node's resources can then
-    /// start elsewhere without waiting for that agent.
+    /// Notifies the controller that a lost node has rebooted while a fence agent is still acting on
+    /// it. The node's resources can then start elsewhere without waiting for the agent.
     pub(super) fn confirm_rebooted(&mut self, now: Now, former: &View) {
         let rebooted = |target: &Target| {
             let member = self.view.members.get(&target.node?)?;
@@ -93,8 +95,8 @@ impl NodeCore {
         }
     }
 
-    /// The host of this node ends without the others: they may count on it, and resources may run
-    /// although there is no fence device.
+    /// Registers that a watchdog resets this host if it loses the cluster. The other nodes can rely
+    /// on that, so resources may run without a fence device.
     pub(super) fn is_guarded(&mut self, now: Now, watchdog_ms: u64, ends_after_ms: u64) {
         let node = self.settings.me;
         let Some(own) = self.view.members.get(&node) else { return };
@@ -104,8 +106,9 @@ impl NodeCore {
         self.tell_guards(now);
     }
 
-    /// Has the log keep what members promise whose hosts end without the others. A promise may arrive before
-    /// the view with the incarnation that it is of.
+    /// Passes the members' watchdog guarantees to the controller, which records them in the
+    /// replicated log. Call this after view changes too, because a guarantee can arrive before the
+    /// view that contains its incarnation.
     pub(super) fn tell_guards(&mut self, now: Now) {
         for guard in self.fencer.guards() {
             let Guard { node, boot: _, life, watchdog_ms, ends_after_ms } = guard;
@@ -116,7 +119,7 @@ impl NodeCore {
         }
     }
 
-    /// Tells the fencer which hosts end without the others, as the log has it.
+    /// Passes the watchdog guarantees recorded in the replicated log to the fencer.
     pub(super) fn tell_promises(&mut self, now: Now) {
         let promise = |record: &NodeRecord| {
             let Watchdog { life, watchdog_ms, ends_after_ms } = record.watchdog?;
@@ -126,7 +129,7 @@ impl NodeCore {
         self.tell_fencer(now, Event::Promises(promises));
     }
 
-    /// Tells the fencer which nodes got resources again after they were confirmed off.
+    /// Notifies the fencer of the nodes that were given resources again after being fenced.
     pub(super) fn tell_readmissions(&mut self, now: Now) {
         let readmitted = self.store.records().values().filter(|record| record.readmissions > 0);
         let counts =
@@ -134,7 +137,7 @@ impl NodeCore {
         self.tell_fencer(now, Event::Readmissions(counts));
     }
 
-    /// Passes on what another member's fencer says.
+    /// Passes a message from another member's fencer to the local fencer.
     pub(super) fn take_fencer_message(&mut self, now: Now, from: NodeId, message: Message) {
         self.tell_active_devices(now);
         let has_guards = matches!(message, Message::Guards(_));
@@ -144,7 +147,7 @@ impl NodeCore {
         }
     }
 
-    /// Tells the fencer which devices this node is known to reach.
+    /// Notifies the fencer of the fence devices that are active on this node.
     fn tell_active_devices(&mut self, now: Now) {
         let (section, me) = (self.controller.status(), self.settings.me);
         let devices = self.fencer.devices().iter().map(|device| &device.id);
@@ -152,7 +155,7 @@ impl NodeCore {
         self.tell_fencer(now, Event::Active(active));
     }
 
-    /// The controller's plan wants a node fenced.
+    /// Requests a fencing for the controller's transition.
     pub(super) fn fence_for_plan(
         &mut self,
         now: Now,
@@ -179,14 +182,15 @@ impl NodeCore {
         self.tell_fencer(now, Event::Fence { client: None, request });
     }
 
-    /// Returns whom a tool means: a node of the cluster, or another host that a device knows.
+    /// Resolves a name or node ID to a fencing target. An unknown name is treated as a host outside
+    /// the cluster.
     pub(super) fn target(&self, name: &str) -> Target {
         let by_name = self.settings.nodelist.iter().find(|(_, known)| known.as_str() == name);
         let by_id = || {
             let id = NodeId(name.parse().ok()?);
             self.settings.nodelist.get_key_value(&id)
         };
-        // one that was removed, and may still run something
+        // A node that was removed from corosync.conf may still run resources.
         let removed = || self.controller.seen_nodes().find(|seen| seen.1 == name);
         let known = by_name.or_else(by_id).map(|(node, name)| (*node, name.as_str()));
         match known.or_else(removed) {
@@ -198,7 +202,7 @@ impl NodeCore {
         }
     }
 
-    /// An operator wants a node fenced.
+    /// Handles an operator's fencing request.
     pub(super) fn fence_for_tool(&mut self, now: Now, id: ToolId, client: String, wish: FenceWish) {
         let target = self.target(&wish.target);
         let is_cut_off = target.node.is_some_and(|node| self.controller.must_stay_cut_off(node));
@@ -226,7 +230,7 @@ impl NodeCore {
         self.tell_fencer(now, Event::Fence { client: Some(ClientId(id.0)), request });
     }
 
-    /// An operator says that a node is off.
+    /// Handles an operator's confirmation that a node is off.
     pub(super) fn confirm_off(&mut self, now: Now, client: String, name: &str) -> Outcome {
         let target = self.target(name);
         let Some(node) = target.node else {
@@ -252,7 +256,7 @@ impl NodeCore {
     }
 
     fn alert_of_fencing(&mut self, now: Now, record: &Record, out: &mut Vec<Output>) {
-        // a proof that is asked for again is no new event, nor is what others tell of last week
+        // Do not alert again for a repeated result, or for old history received from other members.
         let is_recent = record.ended.is_some_and(|at| at + RECENT_MS > now.wall);
         let is_done = record.state == State::Done;
         let is_new = self.told_fencings.is_news(record.id, is_done) && is_recent;
@@ -273,7 +277,7 @@ impl NodeCore {
         }
     }
 
-    /// A fencing has ended, here or on another member.
+    /// Passes the result of a fencing on any member to the controller and the replicated log.
     fn fencing_ended(&mut self, now: Now, record: &Record) {
         let Target { node: Some(node), boot: Some(boot), .. } = record.request.target else {
             return; // no node of this cluster
@@ -295,12 +299,14 @@ impl NodeCore {
         let event = match &record.state {
             State::Done if ends_boot => {
                 let is_partner = self.is_survivor() && boot == self.controller.boot_to_fence(node);
-                // A partner that has cut this node off has gone on alone, and may have newer changes.
+                // If the other node has fenced this node from its storage, it has continued alone
+                // and may have newer changes.
                 let me = self.target(&self.name_of(self.settings.me));
                 let has_lost =
                     record.request.by_cluster && self.fencer.storage_fencing(&me).is_some();
                 if is_partner && !has_lost && !self.view.members.contains_key(&node) {
-                    // who is confirmed off by an operator may not have been condemned before
+                    // A node that an operator confirmed off may not have been marked as condemned
+                    // yet.
                     self.tell_consensus(now, raft::Event::Condemned { node, condemned: true });
                     self.going_alone.other_was_fenced();
                     self.plan_going_alone(now);
@@ -316,8 +322,8 @@ impl NodeCore {
         self.tell_controller(now, event);
     }
 
-    /// Tells a controller that begins to decide which nodes were confirmed off while it did not: it need
-    /// neither fence them nor wait for them.
+    /// Notifies a new DC's controller of the nodes that were confirmed off before it took over, so
+    /// that it neither fences nor waits for them.
     pub(super) fn tell_who_is_off(&mut self, now: Now) {
         let absent: Vec<(NodeId, NodeName)> = self
             .settings
@@ -342,7 +348,8 @@ impl NodeCore {
         }
     }
 
-    /// Tells a new DC which members were cut off from their storage while nobody could record that.
+    /// Notifies a new DC's controller of the members that were fenced from their storage while no
+    /// DC could record it.
     pub(super) fn tell_who_is_cut_off(&mut self, now: Now) {
         for member in self.view.members.values().cloned().collect::<Vec<_>>() {
             let (node, boot) = (member.id, member.boot);
@@ -364,7 +371,8 @@ impl NodeCore {
         }
     }
 
-    /// This node goes on alone: the other one may come back as a newcomer.
+    /// Clears the condemned mark of all nodes after this node has continued alone, so that the
+    /// other node can rejoin as a new member.
     pub(super) fn forgive_partner(&mut self, now: Now) {
         let nodes: Vec<NodeId> = self.settings.nodelist.keys().copied().collect();
         for node in nodes {
@@ -372,8 +380,8 @@ impl NodeCore {
         }
     }
 
-    /// A member that no device is at counts again: it has come back before this node went on alone, or
-    /// its fencing waits for an operator.
+    /// Clears the condemned mark of members without a fencing in progress. Such a member either
+    /// returned before this node continued alone, or its fencing is on hold for an operator.
     pub(super) fn forgive_members(&mut self, now: Now) {
         let is_pending = |node: &NodeId| {
             self.fencer.records().iter().any(|record| {
@@ -389,8 +397,9 @@ impl NodeCore {
         }
     }
 
-    /// Tells whether this node is what is left of a pair, and can write nothing until the other one is
-    /// confirmed off. One that leaves waits for nobody.
+    /// Returns `true` if this node is the survivor of a two-node cluster and cannot write the
+    /// replicated log until the other node is confirmed off. Returns `false` while this node is
+    /// leaving.
     pub(super) fn is_survivor(&self) -> bool {
         self.policy.fencing
             && self.is_alone_of_pair()

@@ -1,4 +1,4 @@
-//! What reaches a node daemon from outside, and which part hears of it.
+//! Dispatches the node daemon's inputs to its components.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use super::work::Waiting;
 
 impl NodeCore {
     pub(super) fn take_view(&mut self, now: Now, view: View, out: &mut Vec<Output>) {
-        // the view is another one by itself
+        // The new view replaces any view from which this node had withdrawn in order to leave.
         self.leaving.count_in();
         self.leaving.is_not_helpless();
         let known = self.settings.nodelist.clone();
@@ -37,8 +37,8 @@ impl NodeCore {
         let was_apart =
             !self.view.quorate || (2 * staying <= former.len() && staying < view.members.len());
         if view.quorate && was_apart && is_partial {
-            // This node was itself apart from the majority, or has quorum only with newcomers. The missing nodes may be
-            // a heartbeat behind.
+            // This node was itself separated from the majority, or has quorum only with new
+            // members. Wait, because the missing nodes may be only one heartbeat behind.
             self.listening.extend(now.monotonic, self.settings.token_ms);
             self.tell_controller(now, controller::Event::Listen { until: self.listening.until() });
         }
@@ -52,14 +52,14 @@ impl NodeCore {
         self.plan_going_alone(now);
     }
 
-    /// Learns names from a view, and returns it with the names that hold.
+    /// Learns node names from `view` and returns the view with the effective names.
     pub(super) fn name_members(&mut self, view: View) -> View {
         self.nodelist.hear(&view);
         self.settings.nodelist = self.nodelist.resolved(self.store.committed());
         self.renamed(view)
     }
 
-    /// Returns a view with the names that hold.
+    /// Returns `view` with each member's effective name from the node list.
     pub(super) fn renamed(&self, mut view: View) -> View {
         for (id, member) in &mut view.members {
             if let Some(name) = self.settings.nodelist.get(id) {
@@ -69,7 +69,8 @@ impl NodeCore {
         view
     }
 
-    /// Takes a view for all that concerns resources.
+    /// Installs a membership view in the components that manage resources. Consensus and attributes
+    /// are not updated.
     pub(super) fn see(&mut self, now: Now, view: View, out: &mut Vec<Output>) {
         let lost: Vec<NodeId> =
             self.others().into_iter().filter(|node| !view.members.contains_key(node)).collect();
@@ -99,8 +100,8 @@ impl NodeCore {
         self.tell_guards(now);
     }
 
-    /// The survivor of a pair goes on alone when the other node is confirmed off. Under
-    /// stonith-enabled=false nobody makes sure of that, and it goes on as soon as the other one is lost.
+    /// Schedules the survivor of a two-node cluster to continue alone once the other node is
+    /// confirmed off. With `stonith-enabled=false`, it continues as soon as the other node is lost.
     pub(super) fn plan_going_alone(&mut self, now: Now) {
         self.going_alone.plan(self.must_go_alone().then_some(now.monotonic));
         self.go_alone_when_due(now);
@@ -111,13 +112,13 @@ impl NodeCore {
         self.is_alone_of_pair() && (needs_no_proof || self.going_alone.other_is_fenced())
     }
 
-    /// Tells whether this node is the only voter, and the other one of its pair has left in order or is
+    /// Returns `true` if this node is the only voter and the other node has left gracefully or is
     /// confirmed off.
     pub fn is_rightly_alone(&self) -> bool {
         self.consensus.is_sole_voter() && !self.consensus.is_unlicensed()
     }
 
-    /// Tells whether this node has quorum by votes and is the only one here of two voters.
+    /// Returns `true` if this node is one of two voters, is the only member, and has quorum.
     pub(super) fn is_alone_of_pair(&self) -> bool {
         let voters = self.consensus.voters();
         let is_alone = self.view.members.len() == 1 && self.view.quorate;
@@ -152,7 +153,7 @@ impl NodeCore {
             PeerMessage::Command(command) => self.take_command(from, command, out),
             PeerMessage::Report(report) => {
                 if matches!(report, ExecutorReport::History { .. }) {
-                    // the response to a join shows that both directions work
+                    // A response to a join proves that the connection works in both directions.
                     self.pings.peer_responded(from);
                 }
                 self.tell_controller(now, controller::Event::Executor { node: from, report });
@@ -184,7 +185,8 @@ impl NodeCore {
                     if self.view.quorate && self.leadership.leader == Some(from) {
                         self.questions.note_dc_applied(applied);
                     }
-                    // who hears that something is done looks for it here next
+                    // Apply pending log entries first, because the tool may read its change from
+                    // this node next.
                     self.with_store(now, Waiting::Answer { id, outcome }, out);
                 }
             }
@@ -203,22 +205,26 @@ impl NodeCore {
         }
     }
 
-    /// A command of the DC for this node's executor. Before it answers the question what it knows,
-    /// it hears all attributes and decisions: a DC whose node daemon has just started knows of none, and must not plan
-    /// without.
+    /// Passes a command from the DC to the local executor.
+    ///
+    /// On a join, first sends all attributes and decisions to the DC. A DC whose daemon has just
+    /// started has none and must not schedule without them.
     fn take_command(&mut self, from: NodeId, command: ExecutorCommand, out: &mut Vec<Output>) {
         if self.duty() == Duty::Dc && self.consensus.is_sole_voter() {
-            // Both nodes have gone on alone. If the sender's log wins, it is asked to join this executor again.
+            // Both nodes have continued alone. If the sender's log wins, the sender will be asked
+            // to join this executor again.
             return self.executor.announce();
         }
         if matches!(command, ExecutorCommand::GiveWay { .. }) && self.executor.dc() != Some(from) {
-            // This command carries no authority, so the executor could not refuse that of a former DC.
+            // This command carries no authority, so the executor could not reject one from a former
+            // DC.
             return;
         }
         if let ExecutorCommand::Join { authority } = &command {
             if self.executor.has_served_alone() {
                 if from != self.settings.me && !self.links.contains(&from) {
-                    // The response would be lost, and a later one would not say that this node has served.
+                    // The response would be lost, and a later response would not report that this
+                    // node ran resources alone.
                     return self.executor.announce();
                 }
                 self.send(from, PeerMessage::Reunion(ReunionMessage::ServedAlone), out);
@@ -237,7 +243,8 @@ impl NodeCore {
         }
     }
 
-    /// Passes commands on to this node's executor. What it no longer needs to repeat is noted.
+    /// Passes a command to the local executor and discards the cached reports that the command
+    /// acknowledges.
     pub(super) fn command_own_executor(&mut self, command: ExecutorCommand, out: &mut Vec<Output>) {
         if let ExecutorCommand::Acknowledge { through } = command {
             self.executor.acknowledged(through);
@@ -250,7 +257,8 @@ impl NodeCore {
         self.tell_consensus(now, raft::Event::Unreachable { node });
     }
 
-    /// Has the DC join this node's executor (again), as soon as it is known and can be reached.
+    /// Sends a pending request that the DC join this node's executor, if the DC is known and
+    /// connected.
     fn tell_executor_up(&mut self, out: &mut Vec<Output>) {
         let dc = self.dc().filter(|dc| self.links.contains(dc));
         if let Some(dc) = dc
@@ -272,8 +280,8 @@ impl NodeCore {
             }
             Duty::Member => {
                 let dc = self.dc();
-                // an answer to the DC's join, or the word of a new executor, may have been lost with the
-                // link; while nobody is known to decide, this may have been the link to who does
+                // A join response or an executor announcement may have been lost with the link. If
+                // the DC is unknown, this peer may be the DC.
                 if dc.is_none_or(|dc| dc == node) {
                     self.executor.announce();
                 }
@@ -289,7 +297,7 @@ impl NodeCore {
         self.tell_decisions(node, out);
     }
 
-    /// Tells the DC again what it has not acknowledged.
+    /// Resends the executor reports that the DC has not acknowledged.
     fn repeat_reports(&self, dc: NodeId, out: &mut Vec<Output>) {
         for report in self.executor.unacknowledged() {
             self.send(dc, PeerMessage::Report(report.clone()), out);
@@ -314,13 +322,15 @@ impl NodeCore {
         }
     }
 
-    /// The executors of a side without quorum start nothing, unless that is to be ignored.
+    /// Returns the command that sets the executor's quorum state. An executor without quorum starts
+    /// nothing unless `no-quorum-policy=ignore` is set.
     pub(super) fn executor_quorum(&self) -> ExecutorCommand {
         ExecutorCommand::Quorate { quorate: self.view.quorate || self.policy.ignores_quorum }
     }
 
-    /// What the configuration says about this node's executor. Without fencing, one that loses its node
-    /// daemon for a token's time must stop what it runs: nobody else would make sure of that.
+    /// Returns the command that configures the local executor. Without fencing, an executor that
+    /// loses its node daemon for one token timeout must stop its resources, because nothing else
+    /// would.
     pub(super) fn executor_policy(&self) -> ExecutorCommand {
         let unfenced = !self.policy.fencing;
         ExecutorCommand::Policy(ExecutorPolicy {
@@ -359,7 +369,7 @@ impl NodeCore {
             (Duty::Member, Some(dc)) if self.links.contains(&dc) => {
                 self.send(dc, PeerMessage::Report(report), out);
             }
-            // results are repeated, but nobody will ask again for a history that got lost
+            // Results are resent later, but a dropped history needs a new join.
             (Duty::Member, _) => {
                 if matches!(report, ExecutorReport::History { .. }) {
                     self.executor.announce();
@@ -368,8 +378,8 @@ impl NodeCore {
         }
     }
 
-    /// Another node decides than before: what the old one was asked is answered, and the new one
-    /// hears what the old one may not have recorded.
+    /// Detects a change of DC. Redirects pending requests and resends the reports that the old DC
+    /// may not have recorded.
     pub(super) fn note_dc(&mut self, now: Now, out: &mut Vec<Output>) {
         let dc = self.dc();
         if !self.mandate.note_dc(dc) {

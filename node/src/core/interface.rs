@@ -1,4 +1,4 @@
-//! What the node daemon's core is told and what it answers.
+//! The inputs, outputs and settings of the node daemon's state machine.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,26 +20,26 @@ use super::message::{Outcome, PeerMessage, ToolId, ToolRequest};
 use super::names::Nodelist;
 use super::work::{Job, JobDone};
 
-/// The position of a node's configuration in the log.
+/// The position of a node's configuration in the replicated log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogProgress {
     /// The last entry that is known to be committed, or 0 if queries on this node need not wait.
     pub committed: u64,
-    /// The last entry that the configuration includes, or `None` while a job works on it.
+    /// The last entry applied to the configuration, or `None` while a background job is applying
+    /// entries.
     pub applied: Option<u64>,
 }
 
-/// What the document that tools see is made of. Two are equal while nothing was exchanged: the
-/// trees are compared by identity, which costs nothing.
+/// The components of the CIB that tools see. Equality compares the trees by pointer, so it is a
+/// cheap test for changes.
 #[derive(Clone, Debug)]
 pub struct DocumentParts {
-    /// What the log has, and what was decided beside it.
+    /// The committed configuration, overlaid with the decisions made without quorum.
     pub committed: Arc<Element>,
-    /// The status section.
     pub status: Arc<Element>,
-    /// Who decides, if this node knows.
+    /// The current DC or coordinator, if known.
     pub dc: Option<NodeId>,
-    /// Whether this node's view has quorum.
+    /// `true` if this node's partition has quorum.
     pub quorate: bool,
 }
 
@@ -52,7 +52,7 @@ impl PartialEq for DocumentParts {
 }
 
 impl DocumentParts {
-    /// Puts the parts together.
+    /// Assembles the complete CIB.
     pub fn to_document(&self) -> Element {
         let mut document = (*self.committed).clone();
         document.set("have-quorum", if self.quorate { "1" } else { "0" });
@@ -64,170 +64,178 @@ impl DocumentParts {
     }
 }
 
-/// What a node daemon is started with.
+/// The startup settings of a node daemon.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// This node.
+    /// The ID of this node.
     pub me: NodeId,
-    /// Its boot.
+    /// The boot ID of this host.
     pub boot: BootId,
     /// This incarnation of the node daemon.
     pub incarnation: Incarnation,
-    /// All nodes of corosync.conf, with the names that hold.
+    /// All nodes in corosync.conf with their effective names.
     pub nodelist: BTreeMap<NodeId, NodeName>,
-    /// Those that it gives no name, with what they call themselves where that is known.
+    /// The nodes without a name in corosync.conf, with their self-reported names if known.
     pub unnamed: BTreeMap<NodeId, Option<NodeName>>,
-    /// The cluster's name.
     pub cluster_name: String,
-    /// Names this incarnation in transition keys: random, in the form of a UUID.
+    /// A random UUID that identifies this incarnation in transition keys.
     pub uuid: String,
     /// The program's version, for `dc-version`.
     pub version: String,
-    /// A random number, another one in each incarnation.
+    /// A random number that differs in each incarnation.
     pub salt: u64,
-    /// Milliseconds of silence after which a peer counts as lost.
+    /// The token timeout: a peer that is silent for this long is declared lost.
     pub token_ms: u64,
-    /// Whether `pcs cluster setup` left its one-time mark.
+    /// `true` if the marker file from `pcs cluster setup` exists, which allows creating a new
+    /// replicated log.
     pub marked: bool,
-    /// What a cluster that is born now begins with (`pcs config restore`); nothing for a new one.
+    /// The initial configuration from `pcs config restore`, or `None` to start with an empty one.
     pub seed: Option<Arc<Element>>,
-    /// The version of the configuration that this host has from before there was a log.
+    /// The version of the `cib.xml` that this host had before the replicated log was created.
     pub found: Option<Version>,
-    /// What was decided without quorum, as [`Output::KeepDecisions`] had it kept.
+    /// The decisions made without quorum, as saved by [`Output::KeepDecisions`].
     pub decisions: String,
-    /// The last [`Output::KeepAttributes`] of an earlier incarnation, or nothing.
+    /// The last [`Output::KeepAttributes`] of an earlier incarnation, or an empty string.
     pub attributes: String,
-    /// Whether an unlicensed survivor of a pair may go on alone under stonith-enabled=false.
-    /// Always true but in simulations.
+    /// `true` if the survivor of a two-node cluster may continue alone with
+    /// `stonith-enabled=false`. Only simulations set this to `false`.
     pub may_go_alone: bool,
-    /// Work on more bytes of the document than this is handed out. Always
-    /// [`AT_ONCE_BYTES`](super::work::AT_ONCE_BYTES) but in simulations.
+    /// The CIB size above which work runs as a background job. Only simulations use a value other
+    /// than [`AT_ONCE_BYTES`](super::work::AT_ONCE_BYTES).
     pub at_once_bytes: usize,
 }
 
-/// What happened.
+/// An input event for the node daemon's state machine.
 #[allow(clippy::large_enum_variant, reason = "passed by value once, never kept")]
 #[derive(Debug)]
 pub enum Input {
-    /// Another view was installed.
+    /// A new membership view was installed.
     View(View),
-    /// This node was paused or given up by its peers, and must not judge them for `ms` milliseconds.
+    /// This node was paused or dropped by its peers, and must not fence them or continue without
+    /// them for `ms` milliseconds.
     Listen { ms: u64 },
-    /// The token has changed to this many milliseconds.
+    /// The token timeout has changed to this many milliseconds.
     Token(u64),
-    /// corosync.conf names these nodes now.
+    /// The node list in corosync.conf has changed.
     Nodelist(Nodelist),
-    /// corosync.conf was read again here, and is to be on all members.
+    /// This node has reloaded corosync.conf, and all other members must reload it too.
     ReloadEverywhere,
-    /// Something an operator should know happened on this host.
+    /// A warning for the operator about this host.
     Happened(String),
-    /// A peer said something.
+    /// A message from a peer.
     Peer { from: NodeId, message: PeerMessage },
-    /// Our link to a peer is up (again); what was sent to it before may be lost.
+    /// The connection to a peer is established or restored. Earlier messages to the peer may have
+    /// been lost.
     PeerUp(NodeId),
-    /// Our link to a peer broke.
+    /// The connection to a peer broke.
     PeerDown(NodeId),
-    /// The executor of this node is there (again).
+    /// The local executor has connected or reconnected.
     ExecutorUp,
-    /// The executor of this node reported something.
+    /// A report from the local executor.
     Executor(ExecutorReport),
     /// The executor responded to [`Output::PingExecutor`].
     ExecutorResponded,
     /// The result of [`Output::TestOwnPort`].
     OwnPortTested { is_open: bool },
-    /// A tool on this host wants something.
+    /// A request from a local tool.
     Tool { id: ToolId, request: ToolRequest },
-    /// A tool is gone; nobody waits for the outcome.
+    /// A tool has disconnected and no longer needs a response.
     ToolGone(ToolId),
-    /// A message with a snapshot was handed to the link, or not.
+    /// The result of sending a raft snapshot to a peer.
     SnapshotSent { to: NodeId, delivered: bool },
-    /// A batch is on disk.
+    /// A batch of raft records has been written to disk.
     Persisted { seq: u64, took_ms: u64 },
-    /// A batch could not be written.
+    /// A batch of raft records could not be written.
     PersistFailed { seq: u64, error: String },
-    /// A job is done.
+    /// A background job has finished.
     Worked(Box<JobDone>),
-    /// The scheduler answered.
+    /// The scheduler has produced a transition graph.
     Planned { plan: u64, graph: Arc<Element>, severity: Severity },
-    /// It did not, or its plan is not to be executed.
+    /// The scheduler failed, or its transition graph must not be executed.
     PlanFailed { plan: u64, reason: String },
-    /// What a fence agent says of itself, or why it says nothing.
+    /// The metadata of a fence agent, or the error from reading it.
     FenceAgentDescribed { agent: String, traits: Result<AgentTraits, String> },
     /// An earlier incarnation of this daemon started a fence agent; `FenceAgentEnded` follows.
     FenceAgentInherited { run: u64, origin: stonithd::core::CallOrigin, timeout_ms: u64 },
-    /// A fence agent has ended: what it printed, or why it failed.
+    /// A fence agent has exited. `result` is its output or the reason for its failure.
     FenceAgentEnded { run: u64, result: Result<String, String> },
     /// If this node is lost, its watchdog (timeout `watchdog_ms`) has reset it after `ends_after_ms`.
     Guarded { watchdog_ms: u64, ends_after_ms: u64 },
-    /// Time passed.
+    /// A periodic timer tick.
     Tick,
 }
 
-/// What must now be done, in this order.
+/// An action for the I/O layer. Outputs must be executed in order.
 #[allow(clippy::large_enum_variant, reason = "handed out and consumed at once")]
 #[derive(Debug)]
 pub enum Output {
-    /// Send to a peer, or drop it when there is no link.
+    /// Send a message to a peer, or drop it if there is no connection.
     Send { to: NodeId, message: PeerMessage, snapshot: bool },
-    /// Write a batch; answered by `Persisted` or `PersistFailed`.
+    /// Write a batch of raft records, then report `Persisted` or `PersistFailed`.
     Persist { seq: u64, records: Vec<Record>, sync: bool },
-    /// Run a job while the loop goes on; answered by `Worked`.
+    /// Run a job in the background, then report `JobFinished`.
     Work(Box<Job>),
-    /// Write the document where people and backups look for it.
+    /// Write the CIB to `cib.xml` for administrators and backups.
     SaveDocument(Arc<Element>),
-    /// Keep a copy of the document where the operator finds it: what this node had is void.
+    /// Save a copy of this node's superseded CIB for the operator.
     Archive { document: Arc<Element>, why: String },
-    /// Keep this document: the other node of the pair may change it, too, from now on.
+    /// Save the CIB as it is when a two-node cluster splits. From now on, both nodes may change it
+    /// independently.
     KeepBeforeSplit(Arc<Element>),
-    /// Keep this for the next incarnation, in place of what was kept before; nothing where it is empty.
+    /// Save the decisions made without quorum for the next incarnation, replacing the saved ones.
+    /// An empty string clears them.
     KeepDecisions(String),
-    /// Keep this node's transient attributes for the next incarnation, unless this one leaves.
+    /// Save this node's transient attributes for the next incarnation. They are discarded if this
+    /// node leaves gracefully.
     KeepAttributes(String),
-    /// The log was born: the mark of `pcs cluster setup` has served.
+    /// Remove the marker file from `pcs cluster setup`, because the replicated log has been
+    /// created.
     Born,
-    /// Tell this node's executor.
+    /// Send a command to the local executor.
     Executor(ExecutorCommand),
-    /// Check that the executor's loop runs; answered by `ExecutorResponded`, or not at all.
+    /// Ping the executor's event loop, and report `ExecutorResponded` if it responds.
     PingExecutor,
     /// Kill the executor, so that its supervisor starts another one.
     RestartExecutor,
-    /// Connect to the TCP port on which this node listens for peers; answered by `OwnPortTested`.
+    /// Connect to this node's own peer port, then report `OwnPortTested`.
     TestOwnPort,
     /// Stop the heartbeats as if this daemon were stuck (`true`), or resume them.
     SuspendHeartbeats(bool),
-    /// A tool's outcome.
+    /// Send a response to a tool.
     Reply { id: ToolId, outcome: Outcome },
-    /// Ask the scheduler.
+    /// Run the scheduler.
     Plan { plan: u64, document: Arc<Element>, now: WallTime },
-    /// Ask a fence agent for its metadata; answered by `FenceAgentDescribed`.
+    /// Read a fence agent's metadata, then report `FenceAgentDescribed`.
     DescribeFenceAgent { agent: String },
-    /// Run a fence agent; answered by `FenceAgentEnded`.
+    /// Run a fence agent, then report `FenceAgentEnded`.
     RunFenceAgent { run: u64, call: AgentCall },
-    /// End a fence agent that runs.
+    /// Terminate a running fence agent.
     StopFenceAgent { run: u64 },
-    /// Keep an input of the scheduler.
+    /// Save a scheduler input to disk.
     SaveInput { plan: u64, severity: Severity, document: Arc<Element>, now: WallTime },
-    /// This node noted that something happened: log it.
+    /// Log a journal entry that this node created.
     Journal(JournalEntry),
-    /// An event that is new here, of this node or another one: keep it.
+    /// Store a new journal event from any node.
     Event(Event),
-    /// Have alert agents called.
+    /// Call alert agents.
     Alert(Vec<AlertCall>),
-    /// Something happened that an operator should read; the journal has it, too.
+    /// Log a warning for the operator. The warning is also recorded in the journal.
     Warn(String),
-    /// This generation has one voter, this node: wait_for_all is satisfied, also after a reboot.
+    /// Record that this node is the only voter, so that `wait_for_all` stays satisfied even after a
+    /// reboot.
     SoleVoter,
-    /// This node holds the tie breaker of its pair from now on, or no longer.
+    /// Set whether this node holds the tie breaker of a two-node cluster.
     HoldsTieBreaker(bool),
-    /// The votes that are expected from now on.
+    /// Set the number of expected votes.
     ExpectVotes(u32),
-    /// Tell the neighbours of those of these IP addresses that this host has.
+    /// Announce to the network each of these IP addresses that this host has.
     Announce(Vec<String>),
     /// Read corosync.conf again.
     Reload,
-    /// Whether a side without quorum keeps its resources while the others may start them, too.
+    /// Set whether a partition without quorum keeps running resources that the other nodes may also
+    /// start.
     ServesWithoutQuorum(bool),
-    /// This node may go now. Unless it does so `in_order`, it may still run resources: the others take it
-    /// for lost, and count on the watchdog of this host.
+    /// Leave the cluster now. If `in_order` is `false`, resources may still be running, so the
+    /// other nodes treat this node as lost and rely on its watchdog.
     Leave { in_order: bool },
 }

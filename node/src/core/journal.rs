@@ -1,5 +1,7 @@
-//! The journal: what happened in the cluster. Each node keeps what it and all others noted, and members
-//! tell each other what they missed, so any of them can answer for a time when it was away.
+//! The journal of cluster events.
+//!
+//! Each node stores the events of all nodes. Members exchange the events they missed, so any node
+//! can report on a period when it was offline.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -10,17 +12,17 @@ use serde::{Deserialize, Serialize};
 use status::events::{Away, Event};
 use stonithd::core::device::AgentTraits;
 
-/// What a node can tell the others from memory: so many events, and no more than so many bytes.
+/// The maximum number of events kept in memory for synchronizing other members.
 pub const KEPT_MAX: usize = 4_096;
 const BYTES_MAX: usize = 1 << 20;
 
-/// Two nodes that notice the loss of a third one do so within this time.
+/// The time window in which two reports of a node's loss count as the same loss.
 const SAME_LOSS_MS: i64 = 10_000;
 
-/// An event lists this many parts of a change of the configuration.
+/// The maximum number of individual changes listed in a configuration change event.
 const PARTS_MAX: usize = 10;
 
-/// Returns the event for a change of the configuration, or `None` if the change has no parts.
+/// Returns the event for a configuration change, or `None` if `changes` is empty.
 pub fn describe_change(user: &str, client: &str, mut changes: Vec<String>) -> Option<What> {
     let more = changes.len().saturating_sub(PARTS_MAX);
     changes.truncate(PARTS_MAX);
@@ -32,36 +34,39 @@ pub fn describe_change(user: &str, client: &str, mut changes: Vec<String>) -> Op
     })
 }
 
-/// What members tell each other of the journal.
+/// A journal synchronization message between members.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JournalMessage {
-    /// Up to which number the sender has the events of each node: the receiver sends what follows, and
-    /// where it is asked, what it has itself.
+    /// The sender's highest event number for each node. The receiver responds with the newer events
+    /// and, if `asks` is set, with its own numbers.
     Has { numbers: Vec<(NodeId, u64)>, asks: bool },
-    /// Events, in the order in which each node noted them.
+    /// Events, in the order in which each node recorded them.
     Events(Vec<Event>),
 }
 
-/// The newest events, and which ones are known.
+/// The in-memory journal: the most recent events and the synchronization state.
 #[derive(Debug, Default)]
 pub(super) struct Journal {
     kept: VecDeque<Event>,
     bytes: usize,
-    /// The highest number of each node.
+    /// The highest known event number of each node.
     seen: BTreeMap<NodeId, u64>,
-    /// When each node was lost or left, unless it came back.
+    /// The time of each node's last join or departure, with the departure's details if the node is
+    /// still away.
     away: BTreeMap<String, (WallTime, Option<Away>)>,
-    /// Nodes that went out of this node's view, and when: the DC notes that, unless it went itself.
+    /// The nodes that left this node's view, with the time. A new DC uses this to record departures
+    /// that the old DC could not.
     gone: BTreeMap<NodeId, WallTime>,
-    /// Members that have all there was when they last said what they have. They hear of each event at once;
-    /// the others would take it for the next one after the last that they have.
+    /// The members whose journal is synchronized. Only they receive new events immediately, because
+    /// any other member would not notice the gap before a new event.
     up_to_date: BTreeSet<NodeId>,
-    /// The secret parameters of each fence agent. The status section has those of other agents.
+    /// The secret parameters of each fence agent. For other agents, the status section has this
+    /// information.
     fence_secrets: BTreeMap<String, PrivateParameters>,
 }
 
 impl Journal {
-    /// Remembers the secret parameters of a fence agent that gave its metadata.
+    /// Stores the secret parameters from a fence agent's metadata.
     pub(super) fn learn_secrets(&mut self, agent: &str, traits: Option<&AgentTraits>) {
         self.fence_secrets.extend(traits.map(|traits| (agent.to_owned(), traits.private.clone())));
     }
@@ -71,8 +76,8 @@ impl Journal {
         self.fence_secrets.get(agent).cloned()
     }
 
-    /// Notes an event of this node. Numbers follow the clock, so that one that has lost its files does not
-    /// count anew.
+    /// Records an event of this node. Event numbers are based on the clock, so a node that has lost
+    /// its files does not reuse numbers.
     pub(super) fn note(&mut self, me: NodeId, entry: &JournalEntry) -> Event {
         let last = self.seen.get(&me).copied().unwrap_or(0);
         let number = u64::try_from(entry.time.0).unwrap_or(0).max(last + 1);
@@ -81,7 +86,7 @@ impl Journal {
         event
     }
 
-    /// Takes an event; tells whether it is new.
+    /// Adds an event. Returns `true` if the event is new.
     pub(super) fn take(&mut self, event: Event) -> bool {
         let seen = self.seen.entry(event.by).or_default();
         if event.number <= *seen {
@@ -103,7 +108,8 @@ impl Journal {
         true
     }
 
-    /// Returns what a member lacks. Who is a member itself tells its own events.
+    /// Returns the events newer than the numbers in `has`, restricted to the originating nodes that
+    /// `include_origin` accepts.
     pub(super) fn missing(
         &self,
         has: &[(NodeId, u64)],
@@ -114,7 +120,7 @@ impl Journal {
         self.kept.iter().filter(lacks).filter(|event| tells(event.by)).cloned().collect()
     }
 
-    /// Takes up the events that this node kept on its disk; what it noted since follows them.
+    /// Restores the events saved on disk and places them before the events recorded since startup.
     pub(super) fn recall(&mut self, events: Vec<Event>) {
         let noted = std::mem::take(self);
         self.fence_secrets = noted.fence_secrets;
@@ -123,34 +129,34 @@ impl Journal {
         }
     }
 
-    /// Remembers who went out of the view, and forgets who is back.
+    /// Records the nodes that left the view and removes those that have returned.
     pub(super) fn see_who_went(&mut self, view: &View, lost: &[NodeId], now: WallTime) {
         self.gone.retain(|node, _| !view.members.contains_key(node));
         self.gone.extend(lost.iter().map(|node| (*node, now)));
     }
 
-    /// Returns the nodes that went out of the view, and when.
+    /// Returns the nodes that left the view, with the time of each departure.
     pub(super) fn gone(&self) -> Vec<(NodeId, WallTime)> {
         self.gone.iter().map(|(node, time)| (*node, *time)).collect()
     }
 
-    /// Tells whether somebody has noted that a node went at about this time.
+    /// Returns `true` if the journal has a departure of `node` at about `time` or later.
     pub(super) fn has_loss(&self, node: &str, time: WallTime) -> bool {
         let known = self.away.get(node);
         known.is_some_and(|(at, away)| away.is_some() && at.0 + SAME_LOSS_MS >= time.0)
     }
 
-    /// Returns when a node was lost or left, if it did not come back since.
+    /// Returns the time at which a node was lost or left, or `None` if it has returned since.
     pub(super) fn away(&self, node: &str) -> Option<Away> {
         self.away.get(node)?.1
     }
 
-    /// Returns up to which number the events of each node are here.
+    /// Returns the highest known event number of each node.
     pub(super) fn numbers(&self) -> Vec<(NodeId, u64)> {
         self.seen.iter().map(|(node, number)| (*node, *number)).collect()
     }
 
-    /// Notes whether a member has all there was when it last said what it has.
+    /// Sets whether a member's journal is synchronized with this one.
     pub(super) fn set_up_to_date(&mut self, member: NodeId, is_up_to_date: bool) {
         if is_up_to_date {
             self.up_to_date.insert(member);
@@ -163,7 +169,7 @@ impl Journal {
         self.up_to_date.contains(&member)
     }
 
-    /// Returns the newest events.
+    /// Returns the events held in memory.
     #[cfg(test)]
     pub(super) fn kept(&self) -> impl Iterator<Item = &Event> {
         self.kept.iter()

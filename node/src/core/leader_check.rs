@@ -1,9 +1,9 @@
-//! A node of a pair whose log has ended stands in the other one's way.
+//! Makes a node of a two-node cluster leave after its replicated log has stopped.
 //!
-//! It keeps its vote back, and of two voters one is no majority: nobody leads, and nothing that fails is
-//! recovered on either node. So it asks the other whether anybody decides; when that one is
-//! well and has nobody for a while, this node stops what it runs and goes, and the other goes on as
-//! after any loss. Of three voters two are enough: there it stays, and is led by the DC.
+//! Such a node no longer votes, so the other node has no majority and no failure is recovered. The
+//! node therefore polls its peer. If the peer is healthy but has no DC for some time, the node
+//! stops its resources and leaves, and the peer continues as after any node loss. With three voters
+//! the other two form a majority, so the node stays and follows the DC.
 
 use crmd::core::Now;
 use model::ExitCode;
@@ -13,7 +13,8 @@ use super::message::{Action, Ask, Outcome, PeerMessage};
 use super::node_core::NodeCore;
 
 impl NodeCore {
-    /// With the clock: asks who is taken for the DC, and goes when it should.
+    /// Polls a peer for the existence of a DC while the local log is stopped, and starts leaving if
+    /// this node has blocked the election for too long.
     pub(super) fn check_leader(&mut self, now: Now, out: &mut Vec<Output>) {
         let Some(reason) = self.log_stopped().map(str::to_owned) else { return };
         let voters = self.consensus.voters();
@@ -21,7 +22,7 @@ impl NodeCore {
         let other = match self.others().as_slice() {
             [other] if of_a_pair => Some(*other),
             _ => {
-                // another node's word that nobody decides would only mean that it does not
+                // With more nodes, one peer without a DC does not prove that the cluster has none.
                 self.stopped_log.note_leaderless(now.monotonic, false);
                 self.dc()
             }
@@ -41,17 +42,18 @@ impl NodeCore {
         self.send(other, PeerMessage::Ask { id, what }, out);
     }
 
-    /// Takes the answer to such a question; false for any other.
+    /// Handles the response to a leader check. Returns `false` if `id` belongs to another request.
     pub(super) fn leader_check_answered(&mut self, now: Now, id: u64, outcome: &Outcome) -> bool {
         if !self.stopped_log.has_asked(id) {
             return false;
         }
         let well = outcome.code == ExitCode::NoDc;
         if well || outcome.code == ExitCode::IoErr {
-            // who led before does so no more, and is not asked what only a DC can tell
+            // The former DC has stepped down, so stop sending requests to it.
             self.executor.forget_dc();
         }
-        // else somebody decides, or the other one's log has ended too
+        // Any code other than `NoDc` means that there is a DC or that the peer's log has stopped
+        // too.
         self.stopped_log.note_leaderless(now.monotonic, well);
         true
     }

@@ -1,19 +1,19 @@
-//! Leaving in order: stop what runs here, be recorded clean, then go.
+//! Graceful shutdown of a node: stop its resources, record it as clean, then leave.
 //!
-//! A member asks the DC. The DC has the node's resources stopped by an ordinary plan; when its
-//! controller says that nothing runs there any more (and the record says so), the log is told, and
-//! the node may go. A DC that leaves alone first makes another voter the leader and then asks
-//! that one. With `all`, every node was asked: the DC lets the others go, all at once, when the
-//! last of them is drained, the voters stay as they are, and the DC goes last. If somebody who is
-//! here does not ask after all, the others leave one by one.
+//! A member sends a leave request to the DC, which stops the node's resources in a normal
+//! transition. Once the node is recorded as clean, the DC reports the departure to the replicated
+//! log and releases the node. A DC that leaves alone first transfers leadership to another voter.
 //!
-//! What cannot be stopped holds its node for `shutdown-escalation`; then it goes all the same, not
-//! recorded clean, and the others treat it as lost. Its watchdog must then reset the host, because the
-//! others count on that: [`Output::Leave`] says which of the two it was.
+//! With `all`, the whole cluster shuts down. The DC releases all other nodes together when the last
+//! one is drained, keeps the voters unchanged and leaves last. If a member never sends its request,
+//! the others leave one by one.
 //!
-//! A node whose side is quorate by votes, but without a quorum of the log's voters, has nobody to
-//! ask. It may always stop what it runs itself: it counts itself out, as a partition of its own
-//! without quorum, and goes when it is empty.
+//! If a resource cannot be stopped, the node waits for `shutdown-escalation` and then leaves
+//! without a clean record. The other nodes treat it as lost and rely on its watchdog to reset the
+//! host. [`Output::Leave`] distinguishes the two cases.
+//!
+//! A partition can have quorum but lack a majority of the log's voters, and thus have no DC. A node
+//! there treats itself as a one-node partition without quorum, stops its resources and leaves.
 
 use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
@@ -26,14 +26,14 @@ use super::message::{Action, Ask, Asker, Outcome, PeerMessage};
 use super::node_core::NodeCore;
 use super::state::{LEADERLESS_MS, Pending};
 
-/// How long a node that wants to leave waits for a DC, when the log's voters are not here.
+/// The time that a leaving node waits for a DC when too many voters are missing.
 const HELPLESS_MS: u64 = 3_000;
 
-/// How long a DC that wants to leave waits for somebody who has just come and cannot lead yet.
+/// The time that a leaving DC waits for a new member to become a voter.
 const NEWCOMER_MS: u64 = 10_000;
 
 impl NodeCore {
-    /// Does the next step of leaving, as long as there is one to do now.
+    /// Advances this node's shutdown by one step, if a step is due.
     pub(super) fn continue_leaving(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.is_in_doubt() {
             return;
@@ -42,7 +42,7 @@ impl NodeCore {
         let (dc, me) = (self.dc(), self.settings.me);
         let Some(waited_ms) = self.leaving.due(now.monotonic, dc) else { return };
         if waited_ms >= self.controller.shutdown_escalation_ms() {
-            // one that has stopped everything may have waited for the others only
+            // A node that has stopped everything may only have been waiting for the other nodes.
             let in_order = self.is_recorded_clean();
             if !in_order {
                 out.push(Output::Warn(
@@ -75,7 +75,7 @@ impl NodeCore {
                 let id = self.questions.number();
                 self.send(dc, PeerMessage::Ask { id, what }, out);
             }
-            // a cluster that has never run has no DC to ask, and nothing runs here
+            // A cluster that has never started has no DC and runs no resources.
             (Duty::Member, None)
                 if matches!(self.consensus.obstacle(), Some(raft::Obstacle::Unborn { .. })) =>
             {
@@ -85,8 +85,8 @@ impl NodeCore {
         }
     }
 
-    /// Nobody can be told: if that lasts, since the log's voters are not here, this node counts
-    /// itself out.
+    /// Handles a shutdown without a DC. After a timeout, this node withdraws from the view so that
+    /// it can stop its own resources.
     fn leave_without_a_log(&mut self, now: Now, out: &mut Vec<Output>) {
         let missing = "too many voters of the log are missing";
         let unwell = "the log of this node has ended and nobody leads it elsewhere";
@@ -121,28 +121,29 @@ impl NodeCore {
         self.see(now, alone, out);
     }
 
-    /// There is a DC, or another view: this node counts itself in again.
+    /// Restores the full view if this node had withdrawn from it in order to leave without a DC.
     pub(super) fn count_in(&mut self, now: Now, out: &mut Vec<Output>) {
         if let Some(whole) = self.leaving.count_in() {
             self.see(now, whole, out);
         }
     }
 
-    /// The voter that takes over from a DC which leaves: the lowest other one that stays.
+    /// Returns the successor of a leaving DC: the other voter with the lowest ID that is staying.
     fn successor(&self) -> Option<NodeId> {
         let voters = self.consensus.voters();
         let mut others = self.others().into_iter();
         others.find(|node| voters.contains(node) && self.leaving.may_succeed(*node))
     }
 
-    /// Tells whether somebody who stays has no vote yet: alone it could not go on.
+    /// Returns `true` if a member that is staying is not a voter yet, and so could not continue
+    /// alone.
     fn has_newcomer(&self) -> bool {
         let voters = self.consensus.voters();
         let mut others = self.others().into_iter();
         others.any(|node| !voters.contains(&node) && self.leaving.may_succeed(node))
     }
 
-    /// As DC: a node wants to leave.
+    /// Handles a node's leave request on the DC.
     pub(super) fn leave_asked(
         &mut self,
         now: Now,
@@ -156,13 +157,15 @@ impl NodeCore {
         } else if !self.leaving.ask(node, all) && self.leaving.was_put_off(node) {
             self.may_leave(now, node, out);
         } else {
-            // Each time, because a side that took the node for lost may have deleted its attribute `shutdown`.
+            // Repeat this for every request, because a partition that considered the node lost may
+            // have deleted its `shutdown` attribute.
             self.tell_controller(now, controller::Event::LeaveAsked { node });
         }
         self.answer(asker, Outcome::done(), out);
     }
 
-    /// As DC: nothing runs on a node any more, and its record says so.
+    /// Continues a node's departure on the DC after its resources have stopped and it is recorded
+    /// as clean.
     pub(super) fn may_leave(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         if self.leaving.drain(node) {
             return; // for the others
@@ -176,7 +179,7 @@ impl NodeCore {
         }
     }
 
-    /// As DC: everybody was asked; when all who are here are drained, all may go.
+    /// Releases all members once every one is drained in a cluster-wide shutdown. Runs on the DC.
     fn release_all_when_drained(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.duty() == Duty::Member || self.leaving.has_released() {
             return;
@@ -193,7 +196,8 @@ impl NodeCore {
         self.left(now, self.settings.me, out);
     }
 
-    /// As DC: the log knows that a node leaves, or need not.
+    /// Releases a node after the replicated log has accepted its departure, or if no log entry is
+    /// needed. Runs on the DC.
     pub(super) fn left(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.leaving.release(node);
         self.release(now, node, out);
@@ -207,10 +211,11 @@ impl NodeCore {
         }
     }
 
-    /// Leaves with the consent of the DC or the coordinator.
+    /// Leaves after the DC or coordinator has released this node.
     ///
-    /// A coordinator cannot record which resources stay active. The other nodes will treat this node as lost and
-    /// count on its watchdog, so the watchdog must stay armed if anything is left.
+    /// A coordinator cannot record which resources stay active. The other nodes will treat this
+    /// node as lost and rely on its watchdog, so the watchdog must stay armed if any resource is
+    /// still running.
     pub(super) fn take_release(&mut self, now: Now, out: &mut Vec<Output>) {
         let is_unrecorded = (!self.view.quorate || self.duty() == Duty::Coordinator)
             && !self.is_recorded_clean()
@@ -228,15 +233,15 @@ impl NodeCore {
     pub(super) fn leave_refused(&mut self, now: Now, node: NodeId, reason: &Rejection) {
         tracing::debug!(%node, ?reason, "the log does not let a node go yet");
         if *reason == Rejection::Busy {
-            // it stays as empty as it is until it asks again
+            // The node stays drained until it repeats its request.
             return self.leaving.put_off(node);
         }
-        // the node asks again; the new DC, or this one, then tries anew
+        // The node repeats its request, and the DC at that time starts over.
         self.leaving.refuse(node);
         self.tell_controller(now, controller::Event::LeaveWithdrawn { node });
     }
 
-    /// Tells whether the log says that this boot of this node runs nothing.
+    /// Returns `true` if the replicated log records this boot of this node as cleanly stopped.
     fn is_recorded_clean(&self) -> bool {
         let me = self.settings.me;
         let record = self.store.records().get(&me);
@@ -245,7 +250,7 @@ impl NodeCore {
         })
     }
 
-    /// This node may go; `in_order`: the others need not make sure that it runs nothing.
+    /// Completes this node's shutdown. If `in_order` is `true`, the other nodes need not fence it.
     fn let_go(&mut self, in_order: bool, out: &mut Vec<Output>) {
         let Some(tools) = self.leaving.finish() else { return };
         for id in tools {

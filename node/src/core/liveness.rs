@@ -1,15 +1,17 @@
-//! Deadlines for an executor that hangs, and for a member whose heartbeats arrive but whose messages do not.
+//! Detects a hung executor, and members whose heartbeats arrive but whose messages do not.
 //!
-//! Each node pings its executor and the other members. It restarts an executor that does not respond, and reports
-//! in its own responses when that has not helped. The DC has such a node fenced. It also has a member fenced that
-//! it cannot reach, but only while it reaches a majority: otherwise the fault may be its own.
+//! Each node pings its executor and the other members. It restarts an unresponsive executor, and
+//! reports in its own ping responses if the restart did not help. The DC then fences that node. The
+//! DC also fences a member that it cannot reach, but only while it reaches a majority, because
+//! otherwise the fault may be its own.
 //!
-//! A pair without a connection has no majority and no DC. There, a node that cannot even connect to its own port
-//! knows that it is the faulty one. It stops its heartbeats, so that the other node fences it. If both nodes reach
-//! their own ports, nobody can tell which one is healthy, and neither is fenced.
+//! A two-node cluster without a connection has no majority and no DC. A node that cannot even
+//! connect to its own port is the faulty one, and stops its heartbeats so that the other node
+//! fences it. If both nodes reach their own ports, the faulty one cannot be identified and neither
+//! is fenced.
 //!
-//! A node with sbd does the same in a cluster of any size. A watchdog resets a member only if that member hears of
-//! its fencing, which needs a connection.
+//! A node with sbd does the same in a cluster of any size, because watchdog fencing of a member
+//! requires a connection to deliver the request.
 
 use crmd::core::interface::{Duty, Fault};
 use crmd::core::{self as controller, Now};
@@ -67,7 +69,8 @@ impl NodeCore {
             if !self.pings.is_unreachable(node) {
                 continue;
             }
-            // a boot in which nothing was started is not fenced, so that needs no majority
+            // A node that has started nothing in this boot is not fenced, so reporting it needs no
+            // majority.
             if self.pings.may_judge() || self.controller.has_started_nothing(node) {
                 self.report_fault(now, node, Fault::Connection);
             }
@@ -95,7 +98,7 @@ impl NodeCore {
         }
     }
 
-    /// Ends the requests of tools that wait for a DC which cannot be reached.
+    /// Fails the pending tool requests to an unreachable DC.
     fn give_up_requests(&mut self, now: Now, dc: NodeId, out: &mut Vec<Output>) {
         let text = format!(
             "the DC {} does not respond; check whether the change was made, then try again",
@@ -107,8 +110,9 @@ impl NodeCore {
         }
     }
 
-    /// Returns `false` if the other nodes could not continue without this one: it is the only voter, or it has the tie
-    /// breaker of a pair with watchdogs alone, whose other node would reset itself.
+    /// Returns `false` if the other nodes could not continue without this one. That is the case if
+    /// it is the only voter, or holds the tie breaker of a two-node cluster with watchdog-only
+    /// fencing.
     fn is_replaceable(&self) -> bool {
         let me = self.settings.me;
         let has_only_watchdog =
@@ -123,7 +127,8 @@ impl NodeCore {
         self.settings.nodelist.len() == 2 && self.consensus.voters().len() == 2
     }
 
-    /// Withdraws a node of a pair that reaches neither its peer nor itself, and brings it back later.
+    /// Suspends heartbeats if this node reaches neither its peers nor its own port, and resumes
+    /// them once the port is reachable.
     pub(super) fn own_port_tested(&mut self, now: Monotonic, is_open: bool, out: &mut Vec<Output>) {
         let is_withdrawn = self.withdrawal == Withdrawal::Withdrawn;
         let is_cut_off = self.has_lost_connection();
@@ -145,7 +150,7 @@ impl NodeCore {
         self.send_answer(from, PING_ID, outcome, out);
     }
 
-    /// Takes the response of another member to a ping.
+    /// Handles another member's response to a ping.
     pub(super) fn take_ping_response(&mut self, now: Now, from: NodeId, outcome: &Outcome) {
         self.pings.peer_responded(from);
         if outcome.code == ExitCode::Unavailable {

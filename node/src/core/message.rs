@@ -1,4 +1,4 @@
-//! What node daemons say to each other and what tools ask of one.
+//! Messages between node daemons, and requests from tools.
 
 use std::sync::Arc;
 
@@ -11,62 +11,64 @@ use model::{ExecutorCommand, ExecutorReport, ExitCode, NodeId, ResourceId};
 use super::decisions::{Decision, Subject};
 use super::journal::JournalMessage;
 
-/// A message between the nodes of an unfenced pair that have met again.
+/// A message between the nodes of a two-node cluster without fencing, after a split has healed.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum ReunionMessage {
-    /// The sender has gone on alone, so its resources have served while the nodes were apart.
+    /// The sender continued alone and ran resources during the split.
     ServedAlone,
-    /// The receiver is to announce those of these IP addresses that it has.
+    /// A request to announce to the network each of these IP addresses that the receiver has.
     Announce(Vec<String>),
 }
 
-/// From one node daemon to another.
+/// A message from one node daemon to another.
 #[derive(Clone, Debug, PartialEq)]
 pub enum PeerMessage {
-    /// The log's own.
+    /// An encoded raft message.
     Raft(Vec<u8>),
-    /// The DC commands the executor of the node this goes to.
+    /// A command from the DC for the receiver's executor.
     Command(ExecutorCommand),
-    /// The executor of the node this comes from answers the DC.
+    /// A report from the sender's executor for the DC.
     Report(ExecutorReport),
-    /// The executor of the node this comes from has just come up, or its node daemon has: join it.
+    /// A request that the DC join the sender's executor, because the executor or its node daemon
+    /// has just started.
     ExecutorUp,
-    /// The DC changed the status section, or tells all of it. Shared, since every member hears the same.
+    /// An update or a full copy of the status section from the DC. All recipients share one
+    /// allocation.
     Status(Arc<StatusUpdate>),
-    /// A change of the status section is missing here: send all of it.
+    /// A request for the full status section, because the sender missed an update.
     StatusWanted,
-    /// Attributes that were set, or all there are for a member that is new.
+    /// Changed attributes, or all attributes for a new member.
     Attributes(Vec<AttributeChange>),
-    /// Something for the DC, from a tool on the node this comes from.
+    /// A request to the DC from a tool on the sender's host.
     Ask { id: u64, what: Ask },
     /// The response to an `Ask`, with the index of the last log entry that the sender has applied.
     Answer { id: u64, outcome: Outcome, applied: u64 },
-    /// The DC lets the node go that this goes to.
+    /// The DC's permission for the receiver to leave.
     MayLeave,
-    /// An operator has set the votes expected.
+    /// The number of expected votes that an operator has set.
     ExpectedVotes(u32),
-    /// corosync.conf has changed: read it again.
+    /// A request to reload corosync.conf.
     Reload,
-    /// The nodes of an unfenced pair have met again.
+    /// A message sent after a two-node cluster without fencing has recovered from a split.
     Reunion(ReunionMessage),
-    /// One fencer to another.
+    /// A message between fencers.
     Fencer(stonithd::core::Message),
-    /// What happened, and what is known of it.
+    /// A journal synchronization message.
     Journal(JournalMessage),
-    /// What an operator decided while nobody could write it.
+    /// The standby and maintenance settings that an operator made without quorum.
     Decisions(Vec<Decision>),
 }
 
-/// The request number of all pings.
+/// The request ID of all pings.
 pub const PING_ID: u64 = u64::MAX;
 
 impl PeerMessage {
-    /// Returns a ping: a request that changes nothing, and that nodes of all versions answer.
+    /// Returns a ping: a request without side effects that nodes of all versions respond to.
     pub fn ping() -> Self {
         Self::Ask { id: PING_ID, what: Ask::Act(Action::WaitIdle { timeout_ms: 0 }) }
     }
 
-    /// Returns `true` for the messages that an idle cluster exchanges: those of the log, and pings.
+    /// Returns `true` for the messages that an idle cluster exchanges: raft messages and pings.
     pub fn is_routine(&self) -> bool {
         matches!(
             self,
@@ -75,151 +77,154 @@ impl PeerMessage {
     }
 }
 
-/// Who asks.
+/// The identity behind a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Caller {
-    /// The user, by name.
+    /// The user name.
     pub user: String,
     /// The tool, for the audit log.
     pub client: String,
-    /// The user's groups, where there are access lists.
+    /// The user's groups, if ACLs are in use.
     #[serde(default)]
     pub groups: Vec<String>,
 }
 
-/// Something only the DC can do.
+/// A request that only the DC can execute.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Ask {
-    /// Change the configuration.
     Change(Change),
-    /// Do something.
     Act(Action),
 }
 
-/// A change of the configuration, as cibadmin names them.
+/// A configuration change, expressed as a `cibadmin` operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Change {
-    /// Who asks.
     pub caller: Caller,
     /// `create`, `modify`, `replace`, `delete`, `delete-all`, `upgrade`, `erase`, `bump`, `patch`.
     pub action: String,
-    /// The element, document or patch; may be empty where the action needs none.
+    /// The element, CIB or patch. It may be empty if the action needs no input.
     pub xml: String,
-    /// Where, as an XPath; empty = by section or by the element itself.
+    /// The XPath of the target. If it is empty, `section` or the element itself selects the target.
     pub xpath: String,
-    /// Where, as a section's name; empty = anywhere.
+    /// The name of the target section, or empty for the whole CIB.
     pub section: String,
-    /// `modify` creates what is not there.
+    /// `true` if `modify` creates a missing element.
     pub allow_create: bool,
-    /// Only the element itself counts, not what is in it.
+    /// `true` if the change applies to the element only, without its children.
     pub no_children: bool,
-    /// The version this change was made from, as `admin_epoch.epoch`; empty = any.
+    /// The version on which this change is based, as `admin_epoch.epoch`. If it is empty, any
+    /// version is accepted.
     pub base: String,
-    /// It may end the maintenance mode of a move from Pacemaker: the tool has checked the plan, or is forced.
+    /// `true` if the change may end the maintenance mode of a migration from Pacemaker, because the
+    /// tool has checked the transition or was forced.
     pub ends_move: bool,
 }
 
-/// What a tool can ask for: of the DC, or of its own node daemon where the variant says so.
+/// An action that a tool can request, either from the DC or from its local node daemon.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// The asking node wants to leave; with `all`, every node was asked to.
+    /// Shut down the requesting node. With `all`, the request is part of a cluster-wide shutdown.
     Leave { all: bool },
-    /// Forget failures (and what they banned), then probe again.
+    /// Clear failures and the bans they caused, then probe again.
     Cleanup(Target),
-    /// Forget all history, then probe again.
+    /// Clear the whole operation history, then probe again.
     Refresh(Target),
     /// Act as if the resource had failed.
     Fail(Target),
-    /// Answer when no transition is in progress, or when the time is over.
+    /// Respond when no transition is in progress or the timeout expires.
     WaitIdle { timeout_ms: u64 },
-    /// Expect this many votes, here and on the other members; a matter of each node itself.
+    /// Set the expected votes on all members. The local node daemon handles this.
     ExpectVotes { votes: u32 },
-    /// Wait for nobody who is missing; a matter of the node itself.
+    /// Stop waiting for missing nodes. The local node daemon handles this.
     Unblock,
-    /// Go on without nodes that are lost for ever, although they were the majority; a matter of the node
-    /// itself.
+    /// Continue without permanently lost nodes, even if they were the majority. The local node
+    /// daemon handles this.
     Recover { lost: Vec<String> },
-    /// Standby and maintenance while nobody can write the configuration; none = it is taken away.
+    /// Set standby or maintenance without quorum. A value of `None` removes the setting.
     Decide(Vec<(Subject, Option<String>)>),
-    /// Fence a node, or another host that a device knows.
+    /// Fence a node, or another host that a fence device controls.
     Fence(FenceWish),
-    /// An operator has made sure that a node is off.
+    /// Record an operator's confirmation that a node is off.
     ConfirmOff { target: String },
-    /// Forget fencings that have ended, of one target or of all.
+    /// Clear the history of finished fencings for one target, or for all if `target` is `None`.
     ForgetFencings { target: Option<String> },
 }
 
-/// What an operator wants done to a node.
+/// The parameters of an operator's fencing request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FenceWish {
-    /// Its name or number.
+    /// The target's name or node ID.
     pub target: String,
-    /// What.
     pub action: stonithd::core::Action,
-    /// How long a device may take; 0 = `stonith-timeout`.
+    /// The timeout for each device, or 0 to use `stonith-timeout`.
     pub timeout_ms: u64,
-    /// On top of the delays that devices have of their own; none = no delay at all.
+    /// A delay added to the devices' own delays. `None` disables all delays.
     pub delay_ms: Option<u64>,
-    /// The same fencing, if it ended no longer than this ago, is enough.
+    /// The maximum age of an earlier identical fencing that satisfies this request.
     pub tolerance_ms: u64,
 }
 
-/// Which resources, where.
+/// The resources, nodes and operations that an action applies to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Target {
-    /// None = all.
+    /// The resource, or `None` for all resources.
     pub resource: Option<ResourceId>,
-    /// None = all.
+    /// The node, or `None` for all nodes.
     pub node: Option<String>,
-    /// Only this operation's failures, and with an interval only that one's.
+    /// The action name and optional interval that restrict a cleanup to one operation's failures.
     pub operation: Option<(String, Option<u64>)>,
 }
 
-/// What came of a request.
+/// The result of a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
     /// The tool's exit code.
     pub code: ExitCode,
-    /// One sentence for people; empty when there is nothing to say.
+    /// A message for the user, which may be empty.
     pub message: String,
-    /// An element the request asked for.
+    /// The XML that the request returns, which may be empty.
     pub xml: String,
 }
 
 impl Outcome {
-    /// It is done.
+    /// Returns a successful outcome.
     pub fn done() -> Self {
         Self { code: ExitCode::Ok, message: String::new(), xml: String::new() }
     }
 
-    /// It is refused, or failed.
+    /// Returns an error outcome.
     pub fn refused(code: ExitCode, message: impl Into<String>) -> Self {
         Self { code, message: message.into(), xml: String::new() }
     }
 }
 
-/// From a tool on this host. Queries need no message: the shell reads the node daemon's document.
+/// A request from a local tool. Queries are not included, because the I/O layer serves them from
+/// the daemon's CIB.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ToolRequest {
-    /// Change the configuration.
     Change(Change),
-    /// Do something.
-    Act { caller: Caller, action: Action },
-    /// Set or take away transient attributes.
-    Attributes { caller: Caller, changes: Vec<SetAttribute> },
+    Act {
+        caller: Caller,
+        action: Action,
+    },
+    /// Set or delete transient attributes.
+    Attributes {
+        caller: Caller,
+        changes: Vec<SetAttribute>,
+    },
 }
 
-/// A tool's open question.
+/// The ID of a tool's pending request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ToolId(pub u64);
 
-/// Who waits for an outcome: a tool here, or another node's daemon.
+/// The origin of a request, which receives the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Asker {
     /// A tool on this host.
     Tool(ToolId),
-    /// A node daemon, under its own number.
+    /// Another node daemon, with the request ID that it assigned.
     Peer { node: NodeId, id: u64 },
-    /// Nobody: the controller's own wish.
+    /// The local controller, which needs no response.
     Controller,
 }

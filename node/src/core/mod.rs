@@ -1,12 +1,20 @@
-//! The node daemon's decisions: no clock, no files, no processes. ARCHITECTURE.md has the contract.
+//! The node daemon's state machine, which uses no clock, files or processes. ARCHITECTURE.md
+//! describes the contract.
 //!
-//! [`node_core`] has the parts: consensus, [`store`], controller, attributes and fencer. [`inputs`] tells
-//! them what comes from outside, [`effects`] what one of them says to the others. Each other file has
-//! one duty: questions of tools and nodes ([`asking`]), the use of the store ([`store_use`], with what
-//! [`work`] does there), leaving ([`leave`]), the journal ([`events`]), decisions without quorum
-//! ([`without_quorum`]), a late DC ([`doubt`]), a log that has ended ([`leader_check`]), pings ([`liveness`]),
-//! [`fencing`] and
-//! [`votes`]. What they keep is in [`state`].
+//! [`node_core`] owns the components: consensus, [`store`], controller, attributes and fencer.
+//! [`inputs`] dispatches external events to them, and [`effects`] routes effects between them.
+//! [`state`] has the supporting state types.
+//!
+//! The other modules each have one task:
+//! - [`tool_requests`]: requests from tools and peers.
+//! - [`store_use`] and [`work`]: jobs on the store.
+//! - [`leave`]: graceful shutdown.
+//! - [`events`]: the journal.
+//! - [`without_quorum`]: standby and maintenance without quorum.
+//! - [`dc_confirmation`]: a DC after a stall.
+//! - [`leader_check`]: a stopped replicated log.
+//! - [`liveness`]: pings.
+//! - [`fencing`] and [`votes`]: fencing and quorum requests.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
@@ -49,6 +57,6 @@ pub use names::Nodelist;
 pub use node_core::NodeCore;
 pub(crate) use wishes::is_untouched;
 
-/// A node daemon of a pair that is back within this time keeps the quorum of its predecessor. After a longer time the
-/// other node may have gone on alone and changed things.
+/// The time within which a restarted node daemon in a two-node cluster keeps its previous quorum.
+/// After that, the other node may have continued alone and made changes.
 pub const QUORUM_MEMORY_MS: u64 = 10_000;

@@ -1,8 +1,7 @@
-//! What nodes are called that corosync.conf gives an address but no name.
+//! Determines the names of nodes that have an address but no name in corosync.conf.
 //!
-//! The configuration decides: as long as it has a name for the node's number, that one stays, or
-//! constraints would no longer hold. A node that it does not have yet is called what it calls
-//! itself, by its host name; so does Pacemaker.
+//! If the CIB has a name for the node ID, that name is kept, because constraints refer to it.
+//! Otherwise the node's self-reported host name is used, as in Pacemaker.
 
 use std::collections::BTreeMap;
 
@@ -13,9 +12,9 @@ use model::{NodeId, NodeName, View};
 /// The nodes of corosync.conf.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Nodelist {
-    /// All of them, with their names or else their addresses.
+    /// The name of each node, or its address if it has no name.
     pub names: BTreeMap<NodeId, NodeName>,
-    /// Those without a name, with what they call themselves where that is known.
+    /// The nodes without a name, with their self-reported names if known.
     pub unnamed: BTreeMap<NodeId, Option<NodeName>>,
 }
 
@@ -26,7 +25,7 @@ impl From<BTreeMap<NodeId, NodeName>> for Nodelist {
 }
 
 impl Nodelist {
-    /// Takes a changed file; what nodes call themselves is not forgotten.
+    /// Replaces the list after corosync.conf has changed, keeping the known self-reported names.
     pub(super) fn replace(&mut self, new: Self) {
         let old = std::mem::replace(self, new);
         for (id, own) in &mut self.unnamed {
@@ -36,7 +35,7 @@ impl Nodelist {
         }
     }
 
-    /// Notes what the members of a view call themselves.
+    /// Records the self-reported names of the members of `view`.
     pub(super) fn hear(&mut self, view: &View) {
         for (id, own) in &mut self.unnamed {
             if let Some(member) = view.members.get(id) {
@@ -45,7 +44,7 @@ impl Nodelist {
         }
     }
 
-    /// Returns the name of every node, under a configuration.
+    /// Returns the effective name of every node, given the CIB `configuration`.
     pub(super) fn resolved(&self, configuration: &Element) -> BTreeMap<NodeId, NodeName> {
         let mut names = self.names.clone();
         if self.unnamed.is_empty() {
@@ -61,7 +60,8 @@ impl Nodelist {
         let mut unknown = Vec::new();
         for (id, own) in &self.unnamed {
             let address = self.names.get(id);
-            // An address that nothing refers to is no name worth keeping.
+            // If the CIB's name is only the node's address and nothing refers to it, it can be
+            // replaced.
             let kept = documented
                 .get(id)
                 .filter(|name| Some(*name) != address || refers_to(configuration, name.as_str()));
@@ -78,8 +78,8 @@ impl Nodelist {
         names
     }
 
-    /// Tells whether a wish of the controller would write an address in place of a name that is
-    /// not known yet.
+    /// Returns `true` if the controller's update would write an address as a node's name because
+    /// the real name is not known yet.
     pub(super) fn is_premature(&self, wish: &Wish) -> bool {
         match wish {
             Wish::Node { id, name: _ } => self.unnamed.get(id) == Some(&None),
@@ -88,7 +88,7 @@ impl Nodelist {
     }
 }
 
-/// Tells whether anything but the list of nodes has this text in a value.
+/// Returns `true` if an attribute value outside the `nodes` section contains `text`.
 fn refers_to(configuration: &Element, text: &str) -> bool {
     let sections = configuration.child("configuration").into_iter().flat_map(Element::children);
     sections

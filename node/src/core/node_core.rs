@@ -1,8 +1,9 @@
-//! The node daemon of a node: consensus, document, controller and attributes, and who tells whom.
+//! The node daemon's top-level state machine, which connects consensus, the CIB store, the
+//! controller, the attributes and the fencer.
 //!
-//! Sans-io, like its parts: the daemon's loop and the simulator drive the same type. Nothing here
-//! decides about resources (the controller does) or about leadership (consensus does); this is
-//! where what one says reaches the other.
+//! Like its components, it performs no I/O, so the daemon and the simulator drive the same type. It
+//! only routes events: the controller decides about resources, and consensus decides about
+//! leadership.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -30,16 +31,16 @@ use super::state::{
 use super::store::Store;
 use super::work::Jobs;
 
-/// One node's daemon.
+/// The state machine of one node daemon.
 #[derive(Debug)]
 pub struct NodeCore {
     pub(super) settings: Settings,
-    /// The nodes as corosync.conf has them.
+    /// The node list from corosync.conf.
     pub(super) nodelist: Nodelist,
     pub(super) consensus: Consensus,
     pub(super) stopped_log: StoppedLog,
     pub(super) store: Store,
-    /// The job that has the store, if one has.
+    /// The background job that is using the store, if any, and the work waiting for it.
     pub(super) jobs: Jobs,
     pub(super) controller: Controller,
     pub(super) attributes: Attributes,
@@ -51,32 +52,32 @@ pub struct NodeCore {
     pub(super) pings: Pings,
     pub(super) withdrawal: Withdrawal,
     pub(super) view: View,
-    /// Peers our link to which is up.
+    /// The peers to which this node has a working connection.
     pub(super) links: BTreeSet<NodeId>,
     pub(super) leadership: Leadership,
     pub(super) mandate: Mandate,
     pub(super) policy: Policy,
     pub(super) requests: Requests,
     pub(super) questions: Questions,
-    /// What waits until a quorum has said that this node still leads.
+    /// The events and requests that wait until a quorum confirms this node's leadership.
     pub(super) postponed: Postponed,
     pub(super) leaving: Leaving,
     pub(super) going_alone: GoingAlone,
     pub(super) listening: Listening,
     pub(super) admitted: Admitted,
-    /// What was decided without quorum and is not written yet.
+    /// The decisions made without quorum that are not in the CIB yet.
     pub(super) unwritten: Unwritten,
     /// Nodes whose old `cib.xml` was refused because it cannot be used.
     pub(super) offers_refused: BTreeSet<NodeId>,
     /// The time at which a change first waited for a node to offer its old `cib.xml`.
     pub(super) offer_awaited_since: Option<model::Monotonic>,
-    /// The log is applied from its last snapshot on: only the configuration at its end counts.
+    /// `true` while the log is replayed at startup. Only the final configuration is published.
     pub(super) is_opening: bool,
-    /// Effects of the parts, waiting for their turn.
+    /// The components' effects that have not been processed yet.
     pub(super) queue: VecDeque<Work>,
 }
 
-/// One step of what one event set off.
+/// A queued effect of one of the components.
 #[allow(clippy::large_enum_variant, reason = "a queue that is drained at once")]
 #[derive(Debug)]
 pub(super) enum Work {
@@ -87,7 +88,8 @@ pub(super) enum Work {
 }
 
 impl NodeCore {
-    /// Starts a node daemon from what its disk holds; none = an empty store.
+    /// Creates the state machine from the state on disk. If `durable` is `None`, the store starts
+    /// empty.
     pub fn open(
         mut settings: Settings,
         durable: Option<Base>,
@@ -173,12 +175,12 @@ impl NodeCore {
         core
     }
 
-    /// Advances by one input and appends what must now be done.
+    /// Handles one input and appends the resulting actions to `out`.
     pub fn handle(&mut self, now: Now, input: Input, out: &mut Vec<Output>) {
         let before = out.len();
         self.listening.note_input(now.monotonic, self.settings.token_ms);
         if self.consensus.is_late(now.monotonic) && !matches!(input, Input::Tick) {
-            // after a pause another node may lead by now: find out before anything else is done
+            // After a stall another node may be the leader, so check that first.
             self.tell_consensus(now, raft::Event::Tick);
             self.work_off(now, out);
         }
@@ -268,8 +270,8 @@ impl NodeCore {
         self.note_warnings(now, before, out);
     }
 
-    /// Carries out effects of the parts until none is left, then looks whether this node's duty or
-    /// somebody's wait has changed.
+    /// Processes queued effects until none remain, then updates this node's role and responds to
+    /// waiting requests.
     pub(super) fn work_off(&mut self, now: Now, out: &mut Vec<Output>) {
         loop {
             while let Some(work) = self.queue.pop_front() {
@@ -309,7 +311,7 @@ impl NodeCore {
         self.queue.extend(effects.into_iter().map(Work::Attributes));
     }
 
-    /// Has alert agents told, where the configuration wants that.
+    /// Calls the alert agents that are configured for an event.
     pub(super) fn alert(&self, now: Now, happened: &Happened, out: &mut Vec<Output>) {
         let is_first = self.view.lowest() == Some(self.settings.me);
         let calls = super::alerts::calls(self.store.committed(), happened, is_first, now.wall);
@@ -318,13 +320,13 @@ impl NodeCore {
         }
     }
 
-    /// Tells the parts which nodes there are.
+    /// Sends the node list to the fencer and the controller.
     pub(super) fn tell_nodelist(&mut self, now: Now, nodes: BTreeMap<NodeId, NodeName>) {
         self.tell_fencer(now, stonithd::core::Event::Nodes(nodes.clone()));
         self.tell_controller(now, crmd::core::Event::Nodelist(nodes));
     }
 
-    /// Returns who decides now, if this node knows.
+    /// Returns the current DC or coordinator, if known.
     pub fn dc(&self) -> Option<NodeId> {
         match self.duty() {
             Duty::Dc | Duty::Coordinator => Some(self.settings.me),
@@ -338,17 +340,17 @@ impl NodeCore {
         }
     }
 
-    /// Returns what this node decides.
+    /// Returns this node's role: DC, coordinator or member.
     pub(super) fn duty(&self) -> Duty {
         self.mandate.duty()
     }
 
-    /// Returns the whole document as this node knows it.
+    /// Returns this node's copy of the complete CIB.
     pub fn document(&self) -> Element {
         self.document_parts().to_document()
     }
 
-    /// Returns what the whole document is made of.
+    /// Returns the components of the CIB without copying them.
     pub fn document_parts(&self) -> DocumentParts {
         DocumentParts {
             committed: self.configuration(),
@@ -358,47 +360,44 @@ impl NodeCore {
         }
     }
 
-    /// Returns what this node is started with.
     pub fn settings(&self) -> &Settings {
         &self.settings
     }
 
-    /// Returns the view.
+    /// Returns the current membership view.
     pub fn view(&self) -> &View {
         &self.view
     }
 
-    /// Returns the configuration as committed.
+    /// Returns the store that holds the committed configuration.
     pub fn store(&self) -> &Store {
         &self.store
     }
 
-    /// Returns the controller, for what it waits for.
     pub fn controller(&self) -> &Controller {
         &self.controller
     }
 
-    /// Returns the attributes.
     pub fn attributes(&self) -> &Attributes {
         &self.attributes
     }
 
-    /// Returns the fencer, for its history.
     pub fn fencer(&self) -> &Fencer {
         &self.fencer
     }
 
-    /// Returns who leads the log.
+    /// Returns the raft leadership state.
     pub fn leadership(&self) -> Leadership {
         self.leadership
     }
 
-    /// Returns why this node takes no part in the log any more.
+    /// Returns the reason why this node has stopped participating in the replicated log, if it has.
     pub fn log_stopped(&self) -> Option<&str> {
         self.stopped_log.reason()
     }
 
-    /// Tells whether this survivor of a pair goes on and nobody made sure that the other node is off.
+    /// Returns `true` if this node is continuing alone in a two-node cluster without confirmation
+    /// that the other node is off.
     pub fn is_unsafe(&self) -> bool {
         let records = self.store.records();
         let is_off = |node: &NodeId, name: &NodeName| {
@@ -410,17 +409,17 @@ impl NodeCore {
         self.consensus.is_unlicensed() && !absent.all(|(node, name)| is_off(node, name))
     }
 
-    /// Returns why this survivor of a pair cannot go on alone, if that is so.
+    /// Returns the reason why the survivor of a two-node cluster cannot continue alone, if there is
+    /// one.
     pub fn why_not_alone(&self) -> Option<&str> {
         self.going_alone.why_not()
     }
 
-    /// Returns the log's core, for what status shows of it.
     pub fn consensus(&self) -> &Consensus {
         &self.consensus
     }
 
-    /// Returns what the controller waits for, a sentence each.
+    /// Returns one sentence for each condition that the controller is waiting for.
     pub fn waiting(&self, now: Now) -> Vec<String> {
         let held = |node: &NodeName| {
             self.fencer.records().into_iter().find_map(|record| match &record.state {
@@ -430,7 +429,8 @@ impl NodeCore {
                 State::Held(_) | State::Pending | State::Done | State::Failed(_) => None,
             })
         };
-        // the controller knows that a fencing was asked for, the fencer that it waits for an operator
+        // Only the fencer knows that a requested fencing is on hold for an operator, so use its
+        // reason.
         let whole = |mut waiting: Waiting| {
             if let Waiting::Fencing { node, reason } = &mut waiting
                 && let Some(why) = held(node)
@@ -442,7 +442,7 @@ impl NodeCore {
         self.controller.waiting(now).into_iter().map(whole).collect()
     }
 
-    /// Tells whether this node is leaving.
+    /// Returns `true` if this node is shutting down gracefully.
     pub fn is_leaving(&self) -> bool {
         self.leaving.is_wished()
     }

@@ -1,20 +1,22 @@
-//! How large the configuration may become.
+//! The size limit of the configuration.
 //!
-//! Every change of it passes through one loop on every node, and all of it goes to a node that
-//! joins. A larger one would keep the controllers from their duties for seconds.
+//! Every change passes through one event loop on each node, and a joining node receives the whole
+//! configuration. A larger one would block the controllers for seconds.
 
 use cib::Element;
 use model::ExitCode;
 
 use super::message::Outcome;
 
-/// The largest configuration, and the largest change of one, in bytes of XML. A resource with its
-/// operations has about 1,000.
+/// The maximum size of the configuration or of one change, in bytes of XML. A resource with its
+/// operations takes about 1,000 bytes.
 pub(super) const CONFIGURATION_BYTES_MAX: usize = 16 << 20;
 
-/// Returns a size that `after` does not exceed, or refuses it when it is too large and larger than the
-/// one before. That one does not exceed `most`, and `change` is the length of the text that was
-/// applied to it: to count a document takes longer than most changes.
+/// Returns an upper bound for the size of `after`, or an error if `after` is over the limit and
+/// larger than `before`.
+///
+/// `before_bound` is an upper bound for the size of `before`, and `change` is the length of the
+/// applied XML. Measuring is slow, so it is done only if their sum exceeds the limit.
 pub(super) fn admit(
     most: usize,
     before: &Element,
@@ -31,7 +33,7 @@ pub(super) fn admit(
     Ok(bytes)
 }
 
-/// Refuses the text of a change before anybody reads it.
+/// Rejects an oversized change before it is parsed.
 pub(super) fn admit_text(text: &str) -> Result<(), Outcome> {
     if text.len() > CONFIGURATION_BYTES_MAX {
         return Err(too_large("this change has", text.len()));
@@ -73,7 +75,7 @@ mod tests {
             "{}",
             refused.message
         );
-        // It was that large before there was a limit.
+        // A configuration that already exceeds the limit may shrink.
         assert_eq!(admit(size(&larger), &larger, &large, 10).unwrap(), size(&large));
         assert!(admit(size(&large), &large, &larger, 10).is_err());
     }

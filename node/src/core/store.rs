@@ -1,13 +1,13 @@
-//! The state machine of the log: the configuration, the node records, the feature level.
+//! The state machine of the replicated log: the configuration, the node records and the feature
+//! level.
 //!
-//! `committed` is what the log says; the head is that plus what this leader has proposed and not
-//! yet seen committed, so that a change is always made, and checked, on what it will meet. A
-//! node that stops leading drops its head.
+//! `committed` is the CIB according to the log. The head is that CIB plus this leader's uncommitted
+//! proposals, so each change is built and validated on the CIB it will be applied to. A node that
+//! loses leadership drops its head.
 //!
-//! An entry names the document it was made on. One that meets another, since what it was made on
-//! came to nothing, is passed over by every replica alike: that is judged by what the log says
-//! alone, never by what a replica holds. A replica that cannot apply what fits is the one that
-//! differs, and stops.
+//! Each entry has the digest of the CIB it is based on. If that base was never committed, all
+//! replicas skip the entry. This depends only on digests from the log, never on a replica's own
+//! data. A replica that fails to apply an entry with a matching base has diverged, and stops.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -19,93 +19,93 @@ use cib::tree_digest::{TreeDigests, is_tree_digest};
 use crmd::core::entry::{ConfigPatch, Entry, NodeRecord};
 use model::NodeId;
 
-/// The level of this program: what entries it writes and understands.
+/// The version of the log entry format that this program writes and understands.
 pub const FEATURE_LEVEL: u32 = 2;
 
-/// From this level on entries name documents by their tree digest, which does not take longer for
-/// a larger document.
+/// The first feature level whose entries use tree digests, which do not get slower as the CIB
+/// grows.
 const TREE_DIGESTS: u32 = 2;
 
-/// Why an entry could not be applied. This node must take a snapshot; the others go on.
+/// An error from proposing or applying a log entry. A node that cannot apply an entry needs a
+/// snapshot, and the other nodes continue.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// The bytes are no entry this program knows.
+    /// The entry cannot be decoded.
     #[error("a log entry cannot be read: {0}")]
     Unreadable(String),
-    /// A patch did not fit.
+    /// A patch does not apply to this node's CIB.
     #[error("a committed change does not fit this node's configuration: {0}")]
     Misfit(String),
-    /// A change would lead to a document that cannot be written down.
+    /// The changed CIB cannot be serialized as XML.
     #[error("the configuration after this change cannot be written as XML: {0}")]
     Unwritable(String),
-    /// The document after a change is another one than on the leader.
+    /// After a change, this node's CIB differs from the leader's.
     #[error(
         "the configuration differs from the leader's after a change (digest {found}, not {wanted})"
     )]
     Differs {
-        /// Ours.
+        /// The digest of this node's CIB.
         found: String,
-        /// The leader's.
+        /// The digest of the leader's CIB.
         wanted: String,
     },
 }
 
-/// What a committed entry changed.
+/// The effect of a committed entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Applied {
-    /// The configuration.
+    /// The configuration changed.
     Config,
-    /// Nothing: a change of the configuration was made on what came to nothing. Every replica
-    /// passes it over.
+    /// The entry was skipped, because it is based on a change that was never committed.
     Overtaken,
-    /// A node record.
+    /// The record of the given node changed.
     Node(NodeId),
-    /// The feature level.
+    /// The feature level changed.
     Level,
 }
 
-/// What every voter agrees on.
+/// The replicated state that all voters agree on.
 #[derive(Clone, Debug)]
 pub struct Store {
     committed: Arc<Element>,
-    /// Its digest, as the log tells it.
+    /// The digest of `committed`, as recorded in the log.
     digest: String,
-    /// A number of bytes that its text does not exceed.
+    /// An upper bound for the size of `committed` as XML.
     bytes: usize,
-    /// What this leader has proposed, each made on the one before; the last one is the head.
+    /// This leader's uncommitted proposals, each based on the previous one. The last is the head.
     proposed: VecDeque<Proposed>,
     records: BTreeMap<NodeId, NodeRecord>,
     feature_level: u32,
-    /// The change that was applied last, and the document before it, until somebody looks.
+    /// The previous CIB and the last applied change, kept until `take_change` is called.
     change: Option<(Arc<Element>, Arc<ConfigPatch>)>,
-    /// Shared, since a copy of the store must not take long.
+    /// The digest cache, shared so that cloning the store is cheap.
     digests: Arc<TreeDigests>,
 }
 
-/// A document on its way through the log.
+/// A proposed CIB that is not committed yet.
 #[derive(Clone, Debug)]
 struct Proposed {
     document: Arc<Element>,
-    /// What the committed change is recognised by as our own.
+    /// The digest by which the committed entry is matched to this proposal.
     digest: String,
     bytes: usize,
 }
 
-/// The form of a snapshot.
+/// The serialized form of a snapshot.
 #[derive(Serialize, Deserialize)]
 struct Snapshot {
     document: String,
-    /// The document's digest; checked when it is read again.
+    /// The digest of `document`, verified on restore.
     #[serde(default)]
     digest: String,
     records: Vec<NodeRecord>,
     feature_level: u32,
 }
 
-/// Returns the document that every log begins with.
+/// Returns the CIB with which every replicated log starts.
 ///
-/// It is not in the log, so it must be the same in all versions for ever: with another one the first
-/// entry, and all that follow, would not fit. What a new cluster is to say instead is a change.
+/// It is not stored in the log, so it must never change between versions, or existing logs would no
+/// longer apply. New defaults must be written as ordinary changes.
 pub fn empty_document() -> Element {
     Element::new("cib")
         .with("crm_feature_set", "3.20.5")
@@ -139,7 +139,7 @@ impl Store {
         store
     }
 
-    /// Returns a document's digest in the form that this store's entries have.
+    /// Returns the digest of `document` in the format of the current feature level.
     fn digest_of(&mut self, document: &Element) -> String {
         if self.feature_level < TREE_DIGESTS {
             return cib::digest::v2(document);
@@ -147,7 +147,7 @@ impl Store {
         Arc::make_mut(&mut self.digests).digest(document)
     }
 
-    /// Returns a document's digest in the form of another digest.
+    /// Returns the digest of `document` in the same format as `like`.
     fn digest_like(&mut self, like: &str, document: &Element) -> String {
         if !is_tree_digest(like) {
             return cib::digest::v2(document);
@@ -155,7 +155,7 @@ impl Store {
         Arc::make_mut(&mut self.digests).digest(document)
     }
 
-    /// Tells whether the log's document has this digest.
+    /// Returns `true` if the committed CIB has this digest.
     fn is_at(&mut self, digest: &str) -> bool {
         if is_tree_digest(digest) == is_tree_digest(&self.digest) {
             return digest == self.digest;
@@ -164,56 +164,54 @@ impl Store {
         self.digest_like(digest, &committed) == digest
     }
 
-    /// Returns the configuration as the log has it.
+    /// Returns the committed configuration.
     pub fn committed(&self) -> &Arc<Element> {
         &self.committed
     }
 
-    /// Returns the configuration as it will be when what was proposed here is committed.
+    /// Returns the configuration including this leader's uncommitted proposals.
     pub fn head(&self) -> &Arc<Element> {
         self.proposed.back().map_or(&self.committed, |last| &last.document)
     }
 
-    /// Returns a number of bytes that the head's text does not exceed.
+    /// Returns an upper bound for the size of the head as XML.
     pub(super) fn bytes(&self) -> usize {
         self.proposed.back().map_or(self.bytes, |last| last.bytes)
     }
 
-    /// Takes a better number for [`Store::bytes`].
+    /// Replaces the estimate that [`Store::bytes`] returns.
     pub(super) fn weigh(&mut self, bytes: usize) {
         *self.proposed.back_mut().map_or(&mut self.bytes, |last| &mut last.bytes) = bytes;
     }
 
-    /// Returns the change that was applied last, with the document before it, once.
+    /// Takes the last applied change, together with the CIB before it.
     pub(super) fn take_change(&mut self) -> Option<(Arc<Element>, Arc<ConfigPatch>)> {
         self.change.take()
     }
 
-    /// Returns the node records.
     pub fn records(&self) -> &BTreeMap<NodeId, NodeRecord> {
         &self.records
     }
 
-    /// Forgets what was proposed here: another one leads, or this node does anew.
+    /// Discards all uncommitted proposals after a change of leader or term.
     pub fn drop_head(&mut self) {
         self.proposed.clear();
     }
 
-    /// Takes a proposal back that the log refused at once, and what was made on it. Those before it
-    /// stand.
+    /// Discards a rejected proposal and all later ones. Earlier proposals are kept.
     pub fn withdraw(&mut self, digest: &str) {
         if let Some(at) = self.proposed.iter().position(|proposed| proposed.digest == digest) {
             self.proposed.truncate(at);
         }
     }
 
-    /// Makes the entry that turns the head into `document`, and moves the head on. None when the
-    /// configuration stays as it is.
+    /// Builds the log entry that turns the head into `document`, and advances the head. Returns
+    /// `None` if nothing changes.
     ///
-    /// `document` must have been made from [`Store::head`].
+    /// `document` must be derived from [`Store::head`].
     ///
     /// # Errors
-    /// No replica could read what would go into the log.
+    /// Returns an error if replicas could not reproduce `document` from the entry.
     pub fn propose(
         &mut self,
         mut document: Element,
@@ -252,7 +250,8 @@ impl Store {
     /// Applies a committed entry.
     ///
     /// # Errors
-    /// The entry does not fit; the store is as before.
+    /// Returns an error, and leaves the committed state unchanged, if the entry cannot be decoded
+    /// or applied.
     pub fn apply(&mut self, data: &[u8]) -> Result<Applied, StoreError> {
         match decode(data)? {
             Entry::Config(change) => {
@@ -275,18 +274,18 @@ impl Store {
 
     fn apply_patch(&mut self, change: &ConfigPatch) -> Result<Applied, StoreError> {
         if !self.is_at(&change.base) {
-            // entries come in their order: what an own one was made on never will
+            // Entries arrive in order, so the base of this node's proposal will never be committed.
             if self.proposed.iter().any(|own| own.digest == change.digest) {
                 self.proposed.clear();
             }
             return Ok(Applied::Overtaken);
         }
-        // the leader has this very document already
+        // The leader already has the resulting CIB and need not apply the patch.
         let own = self.proposed.pop_front().filter(|first| first.digest == change.digest);
         let (document, bytes) = match own {
             Some(first) => (first.document, first.bytes),
             None => {
-                // what was made here on another document will be overtaken
+                // Local proposals are based on a different CIB and will be skipped.
                 self.proposed.clear();
                 let bytes = self.bytes.saturating_add(change.patch.len());
                 (Arc::new(self.patched(change)?), bytes)
@@ -295,7 +294,7 @@ impl Store {
         (self.committed, self.bytes) = (document, bytes);
         self.digest.clone_from(&change.digest);
         if !is_tree_digest(&change.digest) {
-            // who leads knows no other digests, and may not be the only one
+            // The leader does not support tree digests, and other nodes may not either.
             self.feature_level = self.feature_level.min(TREE_DIGESTS - 1);
         }
         Ok(Applied::Config)
@@ -309,7 +308,7 @@ impl Store {
         Ok(patched)
     }
 
-    /// Returns everything as bytes.
+    /// Serializes the committed state.
     pub fn snapshot(&self) -> Vec<u8> {
         let snapshot = Snapshot {
             document: self.committed.to_xml(),
@@ -320,10 +319,10 @@ impl Store {
         serde_json::to_vec(&snapshot).unwrap_or_default()
     }
 
-    /// Takes everything from bytes; none is the state of a new cluster.
+    /// Replaces the state with a snapshot. Empty `data` gives the state of a new cluster.
     ///
     /// # Errors
-    /// The bytes are no snapshot; the store is as before.
+    /// Returns an error, and leaves the store unchanged, if the snapshot is invalid.
     pub fn restore(&mut self, data: &[u8]) -> Result<(), StoreError> {
         if data.is_empty() {
             *self = Self::default();
@@ -352,8 +351,11 @@ fn differs(found: String, wanted: &str) -> Result<(), StoreError> {
     Err(StoreError::Differs { found, wanted: wanted.to_owned() })
 }
 
-/// Returns the patch from `head` to `document` as text, and what every replica will make of it:
-/// none may meet what it cannot read, or make something else of it.
+/// Returns the serialized patch from `head` to `document`, and the CIB that replicas will get from
+/// it.
+///
+/// Verifies that the patch reproduces `document`, and falls back to a full replacement if it does
+/// not.
 fn written(head: &Element, document: Element) -> Result<(String, Element), StoreError> {
     let read = |text: &str| {
         let patch = cib::parse(text).map_err(|error| error.to_string())?;
@@ -380,14 +382,14 @@ fn written(head: &Element, document: Element) -> Result<(String, Element), Store
     }
 }
 
-/// Returns a patch that replaces everything, under the versions of one that changes a part.
+/// Returns a patch that replaces the whole CIB, with the version header of `patch`.
 fn whole_document(mut patch: Element, document: &Element) -> Element {
     patch.retain_children(|child| child.name() == "version");
     let everything = Element::new("change").with("operation", "create").with("path", "");
     patch.with_child(everything.with_child(document.clone()))
 }
 
-/// Returns a time as `cib-last-written` has it: `Sat Nov 21 02:19:28 2026`, in UTC.
+/// Formats a time in UTC for `cib-last-written`, such as `Sat Nov 21 02:19:28 2026`.
 fn written_at(time: model::WallTime) -> String {
     jiff::Timestamp::from_second(time.secs()).map_or_else(
         |_out_of_range| String::new(),
@@ -395,7 +397,7 @@ fn written_at(time: model::WallTime) -> String {
     )
 }
 
-/// Returns an entry's bytes.
+/// Serializes a log entry.
 pub fn encode(entry: &Entry) -> Vec<u8> {
     serde_json::to_vec(entry).unwrap_or_default()
 }
@@ -431,7 +433,7 @@ mod tests {
         store.committed().find_id(name).is_some()
     }
 
-    /// Opens the log that the first version has left on the disk of node 1.
+    /// Starts a one-node cluster from a compressed log that the first release wrote.
     fn first_version(packed: &[u8]) -> Cluster {
         let directory = tempfile::tempdir().unwrap();
         let raft = directory.path().join("raft");
@@ -547,7 +549,7 @@ mod tests {
         let before = rotten.committed.clone();
         assert!(matches!(rotten.apply(&bytes(&change)), Err(StoreError::Differs { .. })));
         assert_eq!(rotten.committed, before);
-        // a snapshot that was damaged is not taken in either
+        // A corrupt snapshot is rejected too.
         let text = String::from_utf8(leader.snapshot()).unwrap().replace("crm_config", "crm_conf");
         assert!(matches!(rotten.restore(text.as_bytes()), Err(StoreError::Differs { .. })));
         assert_eq!(rotten.committed, before);
@@ -559,7 +561,8 @@ mod tests {
         let mut leader = earlier();
         let changes = ["a", "b"].map(|name| propose(&mut leader, name));
         assert!(changes.iter().all(|change| !is_tree_digest(&change.digest)));
-        // what is born now begins on the level of now, and follows who is not there yet
+        // A new store starts at the current feature level and must follow a leader at the older
+        // one.
         let mut follower = Store::default();
         for change in &changes {
             assert_eq!(leader.apply(&bytes(change)).unwrap(), Applied::Config);

@@ -1,4 +1,4 @@
-//! Who uses the store, one after the other. [`super::work`] says what is done with it.
+//! Serializes access to the store. [`super::work`] defines the tasks that run on it.
 
 use crmd::core::Now;
 use membership::raft;
@@ -11,7 +11,7 @@ use super::state::Pending;
 use super::work::{Done, Job, JobDone, Proposal, Task, Waiting};
 
 impl NodeCore {
-    /// Does something with the store, after all that waits for it.
+    /// Runs an operation on the store, or queues it if the store is busy.
     pub(super) fn with_store(&mut self, now: Now, what: Waiting, out: &mut Vec<Output>) {
         if self.jobs.is_behind() {
             self.jobs.wait(what);
@@ -20,7 +20,7 @@ impl NodeCore {
         }
     }
 
-    /// Takes up what has waited longest, if the store is there; returns whether there was anything.
+    /// Starts the oldest queued operation if the store is free. Returns `true` if it started one.
     pub(super) fn take_up_next(&mut self, now: Now, out: &mut Vec<Output>) -> bool {
         let next = self.jobs.take_next();
         next.map(|what| self.take_up(now, what, out)).is_some()
@@ -40,9 +40,10 @@ impl NodeCore {
         }
     }
 
-    /// Does a task at once, or hands it out.
+    /// Runs a small task immediately, and a large one as a background job.
     pub(super) fn begin(&mut self, now: Now, task: Task, out: &mut Vec<Output>) {
-        // nobody waits for a node that starts, and nobody is to see it without its configuration
+        // During startup, blocking is harmless, and the node must not be visible without its
+        // configuration.
         if self.is_opening || task.bytes(&self.store) <= self.settings.at_once_bytes {
             let done = task.run(&mut self.store);
             return self.is_done(now, done, out);
@@ -53,8 +54,8 @@ impl NodeCore {
         out.push(Output::Work(Box::new(Job { store: self.store.clone(), task })));
     }
 
-    /// A job has come back: its store is the present one, unless it was made as leader in a term that
-    /// is over.
+    /// Handles a finished background job and adopts its store. Proposals from a term in which this
+    /// node no longer leads are discarded.
     pub(super) fn take_job(&mut self, now: Now, job: JobDone, out: &mut Vec<Output>) {
         let JobDone { store, done } = job;
         if matches!(done, Done::Snapshot { .. }) {

@@ -1,5 +1,5 @@
-//! The configuration that a host has from before there was a log: the newest one of the members'
-//! becomes the log's first, as long as nobody has configured anything.
+//! Imports a `cib.xml` that existed before the replicated log, such as Pacemaker's. If the cluster
+//! is still unconfigured, the newest file among the members becomes its configuration.
 
 use cib::Element;
 use cib::move_over;
@@ -10,13 +10,14 @@ use model::ExitCode;
 use super::message::Outcome;
 use super::wishes;
 
-/// What a node calls its offer when it asks the DC. A DC of an earlier version refuses it.
+/// The change action with which a node offers its `cib.xml` to the DC. An older DC rejects it.
 pub const ACTION: &str = "take-over";
 
-/// Timeout for the take-over. Changes wait for it, and so does the executor of a node that offers a `cib.xml`.
+/// The timeout for importing an existing `cib.xml`. Other changes and the offering node's executor
+/// wait for the import at most this long.
 pub const TIMEOUT_MS: u64 = 10_000;
 
-/// The properties that no administrator has set.
+/// The cluster properties that the cluster sets itself.
 const CONTROLLERS: [&str; 6] = [
     "have-watchdog",
     "dc-version",
@@ -26,16 +27,16 @@ const CONTROLLERS: [&str; 6] = [
     move_over::SAVED,
 ];
 
-/// Returns a version as peers hear of it.
+/// Converts a CIB version to the form that is sent to peers.
 pub(super) fn offer(version: Version) -> Offer {
     let Version { admin_epoch, epoch, num_updates } = version;
     Offer { admin_epoch, epoch, num_updates }
 }
 
-/// Returns the document that a node's offer makes of the present one.
+/// Returns the CIB that results from importing the offered `xml` into `head`.
 ///
 /// # Errors
-/// The offer cannot be used.
+/// Returns an error if `xml` is not a valid CIB.
 pub(super) fn make(head: &Element, xml: &str) -> Result<Element, Outcome> {
     let offered = read(xml).map_err(|text| Outcome::refused(ExitCode::DataErr, text))?;
     let mut document = head.clone();
@@ -46,7 +47,7 @@ pub(super) fn make(head: &Element, xml: &str) -> Result<Element, Outcome> {
 
 fn read(text: &str) -> Result<Element, String> {
     let document = cib::parse(text).map_err(|error| format!("it is no XML: {error}"))?;
-    // a status section is not taken along, and must not be missed
+    // The status section is not imported, so its absence must not fail validation.
     let mut whole = document.clone();
     whole.child_or_insert("status");
     match cib::validate::errors(&whole).first() {
@@ -55,8 +56,7 @@ fn read(text: &str) -> Result<Element, String> {
     }
 }
 
-/// Tells whether a document says no more than what the controller writes by itself, and what nodes
-/// are like.
+/// Returns `true` if the CIB contains only node entries and automatically set properties.
 pub fn is_unconfigured(document: &Element) -> bool {
     let Some(configuration) = document.child("configuration") else { return true };
     configuration.children().all(|section| match section.name() {
@@ -69,7 +69,8 @@ pub fn is_unconfigured(document: &Element) -> bool {
     })
 }
 
-/// Tells whether two documents configure the same, but for what the controller writes by itself.
+/// Returns `true` if two CIBs have the same configuration, ignoring node entries and automatically
+/// set properties.
 pub fn configure_the_same(one: &Element, other: &Element) -> bool {
     let bare = |document: &Element| {
         let mut configuration = document.child("configuration").cloned().unwrap_or_default();

@@ -1,5 +1,5 @@
-//! Two or three node daemons in memory for stories: time passes when a story says so, messages and disks
-//! take none of it, executors do at once what they are told.
+//! An in-memory cluster of node daemons for tests. The test controls time. Messages, disk writes
+//! and operations complete instantly.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -19,96 +19,97 @@ use super::message::{Action, Caller, Change, Outcome, PeerMessage, ToolId, ToolR
 use super::work::Job;
 use super::{Input, NodeCore, Output, Settings};
 
-/// A story's wall clock begins here.
+/// The wall clock time at which a test starts.
 const EPOCH_MS: i64 = 1_767_225_600_000;
 
-/// Time is told this often.
+/// The interval between simulated ticks.
 const TICK_MS: u64 = 10;
 
-/// The token of every story.
+/// The token timeout in all tests.
 pub(super) const TOKEN_MS: u64 = 1_000;
 
-/// Properties without fencing, and with it.
+/// Cluster properties that disable fencing.
 pub(super) const UNFENCED: &[(&str, &str)] = &[("stonith-enabled", "false")];
 pub(crate) const FENCED: &[(&str, &str)] = &[("stonith-enabled", "true")];
 
-/// One machine.
+/// A simulated host.
 #[derive(Debug)]
 pub(super) struct Host {
     pub(super) core: Option<NodeCore>,
     pub(super) boot: BootId,
     incarnation: u64,
     disk: Option<Base>,
-    /// The configuration it has from before there was a log.
+    /// The version of the `cib.xml` that the host had before the replicated log was created.
     found: Option<Version>,
     pub(super) executor: Executor,
-    /// Its executor takes no commands and responds to no ping.
+    /// `true` if the executor ignores both commands and pings.
     pub(super) executor_hangs: bool,
-    /// Its executor responds to nothing but pings.
+    /// `true` if the executor responds only to pings.
     pub(super) executor_ignores_commands: bool,
     pub(super) executor_kills: usize,
     pub(super) port_is_closed: bool,
     pub(super) heartbeats_suspended: bool,
-    /// Its heartbeats were told that there is nobody to wait for.
+    /// `true` if the daemon has emitted `Output::SoleVoter`.
     pub(super) waits_for_nobody: bool,
     pub(super) holds_tie_breaker: bool,
-    /// It was let go.
+    /// `true` if the daemon has emitted `Output::Leave`.
     pub(super) left: bool,
-    /// It said then that it runs nothing.
+    /// `true` if the node left gracefully.
     pub(super) left_in_order: bool,
     pub(super) warnings: Vec<String>,
-    /// Its loop hangs: what is for it waits.
+    /// `true` if the daemon's event loop is stalled, so that its messages stay queued.
     pub(super) stalled: bool,
-    /// What it keeps of what was decided without quorum.
+    /// The saved decisions made without quorum.
     decisions: String,
     attributes: String,
-    /// Nothing can be written any more.
+    /// `true` if all disk writes fail.
     pub(super) disk_is_full: bool,
-    /// If set, writes do not finish. Holds their numbers.
+    /// If set, writes do not finish, and their sequence numbers are collected here.
     pub(super) pending_writes: Option<Vec<u64>>,
-    /// How many documents it has saved.
+    /// The number of times the daemon has saved the CIB.
     pub(super) documents: usize,
 }
 
-/// See the module.
+/// A simulated cluster.
 #[derive(Debug)]
 pub(crate) struct Cluster {
     pub(super) now: u64,
     pub(super) hosts: BTreeMap<NodeId, Host>,
     names: BTreeMap<NodeId, NodeName>,
     messages: VecDeque<(NodeId, NodeId, PeerMessage)>,
-    /// What a node daemon hears of its own machine, once it is through with what it is at.
+    /// The local inputs to deliver after the current input, each with its node and incarnation.
     own: VecDeque<(NodeId, u64, Input)>,
-    /// Jobs that are under way: when each is done, and whose it is.
+    /// The running background jobs, each with its completion time, node and incarnation.
     jobs: Vec<(u64, NodeId, u64, Box<Job>)>,
-    /// How long a job takes.
+    /// The duration of a background job.
     pub(super) job_ms: u64,
-    /// Directions in which messages wait.
+    /// The `(from, to)` directions in which messages are held back.
     pub(super) held: BTreeSet<(NodeId, NodeId)>,
-    /// How many voters there were when a node left.
+    /// The number of voters at the time each node left.
     pub(super) left_with: BTreeMap<NodeId, usize>,
-    /// How many messages with attributes get lost yet.
+    /// The number of attribute messages still to drop.
     pub(super) attributes_to_lose: usize,
     pub(super) replies: BTreeMap<ToolId, Outcome>,
     tools: u64,
     views: u64,
     may_go_alone: bool,
-    /// What fence devices were told: `reboot n2`. They do it at once, if they work.
+    /// The calls of fence devices, such as `reboot n2`. A working device acts immediately.
     pub(super) fenced: Vec<String>,
     pub(super) devices_work: bool,
-    /// Devices take away storage, and leave their targets running.
+    /// `true` if fence devices cut off storage and leave their targets running.
     pub(super) cuts_storage: bool,
-    /// If set, fence agents do not end by themselves. Holds the node and the number of each run.
+    /// If set, fence agents do not finish by themselves, and the node and number of each run are
+    /// collected here.
     pub(super) slow_agents: Option<Vec<(NodeId, u64)>>,
 }
 
 impl Cluster {
-    /// Makes a cluster that was just set up, whose nodes all see each other.
+    /// Creates a newly set up cluster in which all nodes are connected.
     pub(super) fn new(nodes: u32) -> Self {
         Self::found(nodes, &[])
     }
 
-    /// As [`Cluster::new`], of nodes that have configurations from before there was a log.
+    /// Like [`Cluster::new`], but the given nodes have an existing `cib.xml`.
     pub(super) fn found(nodes: u32, documents: &[(u32, &cib::Element)]) -> Self {
         let mut cluster = Self::switched_off(nodes);
         for (node, document) in documents {
@@ -118,7 +119,7 @@ impl Cluster {
         cluster
     }
 
-    /// Makes a cluster of one node that has a log.
+    /// Creates a one-node cluster from an existing replicated log.
     pub(super) fn reopened(name: &str, log: Option<Base>) -> Self {
         let mut cluster = Self::switched_off(1);
         cluster.names.insert(NodeId(1), name.into());
@@ -136,7 +137,7 @@ impl Cluster {
         self.run(1_000);
     }
 
-    /// Makes machines on which nothing runs yet.
+    /// Creates hosts without starting their daemons.
     pub(super) fn switched_off(nodes: u32) -> Self {
         let ids: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
         let host = |id: &NodeId| Host {
@@ -185,8 +186,8 @@ impl Cluster {
         }
     }
 
-    /// As [`Cluster::new`], with the given properties, and resources that monitor nothing. Where
-    /// nodes are to be fenced there is a device for it.
+    /// Like [`Cluster::new`], with the given properties and with resources that have no monitor.
+    /// Adds a fence device if fencing is enabled.
     pub(crate) fn with(nodes: u32, properties: &[(&str, &str)], resources: &[&str]) -> Self {
         let mut cluster = Self::new(nodes);
         let pairs: String = properties
@@ -218,7 +219,7 @@ impl Cluster {
         cluster
     }
 
-    /// Starts a node daemon. One that runs is killed before.
+    /// Starts a node daemon, killing the running one first.
     pub(crate) fn start(&mut self, id: NodeId, marked: bool) {
         self.messages.retain(|(from, to, _)| *from != id && *to != id);
         let (now, nodelist, may_go_alone) = (self.clocks(), self.names.clone(), self.may_go_alone);
@@ -260,13 +261,12 @@ impl Cluster {
         }
     }
 
-    /// Ends a node daemon; what it ran goes on.
+    /// Kills a node daemon. Its resources keep running.
     pub(crate) fn kill_daemon(&mut self, id: NodeId) {
         self.messages.retain(|(from, to, _)| *from != id && *to != id);
         self.host(id).core = None;
     }
 
-    /// Takes the power from a machine.
     pub(super) fn power_off(&mut self, id: NodeId) {
         self.kill_daemon(id);
         let host = self.host(id);
@@ -274,7 +274,7 @@ impl Cluster {
         host.executor = Executor::new(host.boot.0);
     }
 
-    /// A machine's executor dies and comes back, and knows nothing but what is active.
+    /// Restarts a host's executor, which loses its history. Resources keep running.
     pub(super) fn restart_executor(&mut self, id: NodeId) {
         let host = self.host(id);
         let active = std::mem::take(&mut host.executor.active);
@@ -283,7 +283,7 @@ impl Cluster {
         self.input(id, Input::ExecutorUp);
     }
 
-    /// The link from one to the other breaks, with all that is under way, and is dialled anew.
+    /// Breaks the link from `from` to `to`, drops its messages in flight, and reconnects.
     pub(super) fn break_link(&mut self, from: NodeId, to: NodeId) {
         self.messages.retain(|(a, b, _)| (*a, *b) != (from, to));
         self.held.remove(&(from, to));
@@ -291,7 +291,7 @@ impl Cluster {
         self.input(from, Input::PeerUp(to));
     }
 
-    /// Has these nodes install a view of themselves.
+    /// Installs a view consisting of `members` on each of those nodes.
     pub(crate) fn view(&mut self, members: &[NodeId], quorate: bool) {
         self.views += 1;
         let member = |id: &NodeId| {
@@ -325,13 +325,13 @@ impl Cluster {
         self.hosts.keys().copied().collect()
     }
 
-    /// Returns who decides, as the lowest node daemon has it.
+    /// Returns the DC according to the running daemon with the lowest ID.
     pub(super) fn dc(&self) -> NodeId {
         let core = self.hosts.values().find_map(|host| host.core.as_ref()).unwrap();
         core.dc().unwrap()
     }
 
-    /// Returns a node that does not decide.
+    /// Returns a running node that is not the DC.
     pub(crate) fn follower(&self) -> NodeId {
         let dc = self.dc();
         self.hosts
@@ -341,14 +341,14 @@ impl Cluster {
             .unwrap()
     }
 
-    /// Returns where a resource is active.
+    /// Returns the nodes on which a resource is active.
     pub(super) fn home(&self, resource: &str) -> Vec<NodeId> {
         let resource = ResourceId::from(resource);
         let here = |host: &Host| host.executor.active.contains(&resource);
         self.hosts.iter().filter(|(_, host)| here(host)).map(|(id, _)| *id).collect()
     }
 
-    /// A tool asks for a change of the configuration.
+    /// Submits a configuration change from a tool on node `at`.
     pub(super) fn change(&mut self, at: NodeId, xml: &str) -> ToolId {
         self.change_as(at, "root", xml)
     }
@@ -385,7 +385,7 @@ impl Cluster {
         self.replies.get(&id).map(|outcome| outcome.code)
     }
 
-    /// Returns what time it is.
+    /// Returns the simulated time.
     pub(super) fn clocks(&self) -> Now {
         Now { monotonic: Monotonic(self.now), wall: WallTime(EPOCH_MS) + self.now }
     }
@@ -405,7 +405,7 @@ impl Cluster {
         }
     }
 
-    /// Lets time pass.
+    /// Advances the simulation by `ms` milliseconds.
     pub(super) fn run(&mut self, ms: u64) {
         let end = self.now + ms;
         loop {
@@ -426,7 +426,7 @@ impl Cluster {
         }
     }
 
-    /// Who was let go is gone, and the others see that.
+    /// Stops the daemons that have left and installs a new view on the remaining nodes.
     fn see_who_left(&mut self) {
         let gone: Vec<NodeId> = self
             .hosts
@@ -446,18 +446,18 @@ impl Cluster {
         }
     }
 
-    /// Returns what one has said to another and has not arrived.
+    /// Returns the undelivered messages from `from` to `to`.
     pub(super) fn under_way(&self, from: NodeId, to: NodeId) -> Vec<&PeerMessage> {
         let between = |(a, b, _): &&(NodeId, NodeId, PeerMessage)| (*a, *b) == (from, to);
         self.messages.iter().filter(between).map(|(_, _, message)| message).collect()
     }
 
-    /// Lets what was said arrive.
+    /// Delivers all messages that are not held back.
     pub(super) fn deliver(&mut self) {
         while self.deliver_one() {}
     }
 
-    /// Lets the next message arrive; false if there is none.
+    /// Delivers the next message. Returns `false` if there is none.
     pub(super) fn deliver_one(&mut self) -> bool {
         let waits = |from: &NodeId, to: &NodeId| {
             self.held.contains(&(*from, *to)) || self.hosts[to].stalled
@@ -470,7 +470,7 @@ impl Cluster {
         true
     }
 
-    /// A fence device does what it is told, if it works.
+    /// Simulates a call of a fence device.
     fn use_device(&mut self, call: &AgentCall) -> Result<String, String> {
         let get = |name: &str| {
             let found = call.parameters.iter().find(|(key, _)| key == name);

@@ -1,8 +1,8 @@
-//! What an operator says of votes and of who is missing.
+//! Handles operator requests that change the expected votes or give up on missing nodes.
 //!
-//! Votes alone decide nothing here: a partition acts when it is quorate by votes and a majority of
-//! the log's voters is in it. So votes that would make it quorate without such a majority are
-//! refused; only of a pair one can go on alone, when an operator says that the other is off.
+//! A partition can act only if it has quorum and contains a majority of the log's voters. Requests
+//! that would give it quorum without that majority are rejected. In a two-node cluster, one node
+//! can continue alone if an operator confirms that the other is off.
 
 use crmd::core::Now;
 use membership::raft::{self, Licence, Objection, Rejection};
@@ -14,10 +14,12 @@ use super::node_core::NodeCore;
 use super::state::{Pending, Wanted};
 
 impl NodeCore {
-    /// Passes the tie breaker of a pair to this node while the other node has left in order or is fenced.
+    /// Passes the tie breaker of a two-node cluster to this node while the other node has left
+    /// gracefully or is fenced.
     ///
-    /// The other node may rejoin, lose this one again and then win the tie by its node id. That is harmless as
-    /// long as it runs nothing and has no vote in the log, so the handover ends as soon as either changes.
+    /// The other node may rejoin, lose contact again and then win the tie by its node ID. That is
+    /// harmless as long as it runs nothing and is not a voter, so the handover ends as soon as
+    /// either changes.
     pub(super) fn update_tie_breaker(&mut self, out: &mut Vec<Output>) {
         let mut others = self.settings.nodelist.keys().filter(|node| **node != self.settings.me);
         let runs_nothing =
@@ -35,7 +37,7 @@ impl NodeCore {
         }
     }
 
-    /// Sets the votes expected, on all members.
+    /// Sets the expected votes on all members.
     pub(super) fn expect_votes(&self, votes: u32, out: &mut Vec<Output>) -> Outcome {
         if let Some(why) = self.log_lacks_voters() {
             return Outcome::refused(ExitCode::Quorum, why);
@@ -47,7 +49,8 @@ impl NodeCore {
         Outcome::done()
     }
 
-    /// Waits for nobody any more; the outcome of a pair's survivor is told when it has gone on alone.
+    /// Handles `pcs quorum unblock`. Returns `None` if the response is deferred until this node has
+    /// become the only voter.
     pub(super) fn unblock(
         &mut self,
         now: Now,
@@ -56,7 +59,8 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) -> Option<Outcome> {
         if let Some(pending) = self.requests.going_alone() {
-            // the other node was fenced right now, and this one is about to go on by itself
+            // The other node was just fenced and this node is already about to continue alone, so
+            // reuse that request.
             *pending = Pending::GoOn(Wanted { tool, client, lost: Vec::new(), for_ever: false });
             return None;
         }
@@ -73,8 +77,10 @@ impl NodeCore {
         self.go_on(now, Wanted { tool, client, lost, for_ever: false }, Licence::Confirmed)
     }
 
-    /// Goes on without a majority that is lost for ever: what only the lost nodes had is given up.
-    /// Returns why not; whether it did is told later.
+    /// Handles `pcs quorum recover`, which continues without a permanently lost majority and gives
+    /// up changes that only those nodes had.
+    ///
+    /// Returns the error if the request is rejected, or `None` if the response is deferred.
     pub(super) fn recover(
         &mut self,
         now: Now,
@@ -122,13 +128,14 @@ impl NodeCore {
         None
     }
 
-    /// This node is the only voter now, and its disk has that.
+    /// Completes an operator's request to continue, after this node has durably become the only
+    /// voter.
     pub(super) fn goes_on(&mut self, now: Now, wanted: Wanted, out: &mut Vec<Output>) {
         let Wanted { tool, client, lost, for_ever } = wanted;
         for node in lost {
             let name = self.name_of(node);
             if !self.fencer.is_off(&self.target(&name)) {
-                // one that has just come back needs no word of an operator
+                // This fails only for a node that has just returned and needs no confirmation.
                 let _confirmed = self.confirm_off(now, client.clone(), &name);
             }
         }
@@ -142,7 +149,7 @@ impl NodeCore {
         out.push(Output::Reply { id: tool, outcome: Outcome::done() });
     }
 
-    /// Says why this node does not go on as an operator wants.
+    /// Returns the error for an operator's rejected request to continue without the missing nodes.
     pub(super) fn why_not_going_on(&self, reason: &Rejection) -> Outcome {
         if let Some(why) = self.log_stopped() {
             let text = format!("this node takes no part in the log any more: {why}");
@@ -167,7 +174,8 @@ impl NodeCore {
         Outcome::refused(ExitCode::Quorum, text)
     }
 
-    /// Says who must come before this partition could act, however many votes are expected.
+    /// Returns an error message that names the missing voters if this partition lacks a majority of
+    /// the log's voters.
     fn log_lacks_voters(&self) -> Option<String> {
         let voters = self.consensus.voters();
         let missing: Vec<String> = voters

@@ -1,4 +1,5 @@
-//! Decides what the node daemon tells sbd about this node, and what it promises the other nodes.
+//! Builds this node's health reports for sbd, and the watchdog guarantee that it gives to the other
+//! nodes.
 
 use std::time::Duration;
 
@@ -11,30 +12,32 @@ use stonithd::core::{Guard, Record, State};
 use super::interface::Input;
 use super::node_core::NodeCore;
 
-/// Several reports fit into the shortest time of a watchdog.
+/// The interval between reports. Several fit into the shortest watchdog timeout.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// The pause after a report was withheld. The watchdog may have little time left after a standstill.
+/// The retry interval after a report was withheld. It is short because the watchdog may be close to
+/// expiry after a stall.
 const RETRY_PAUSE: Duration = Duration::from_millis(30);
 
-/// After a longer standstill the others may have given this node up, and it hears of that only now.
+/// The stall duration above which the other nodes may have declared this node lost without its
+/// knowledge.
 const STANDSTILL: Duration = Duration::from_secs(1);
 
-/// The time needed to read the input that arrived during a standstill. That input may be outdated.
+/// The time needed to process the possibly stale input that arrived during a stall.
 const SETTLING: Duration = Duration::from_millis(200);
 
-/// A view that may be outdated by [`STANDSTILL`], and the end of a host: what is in memory is written to the
-/// disks for up to a second before the reset.
+/// The safety margin in the watchdog guarantee. It covers a view that is stale by [`STANDSTILL`]
+/// and up to a second of flushing disks before the reset.
 const ALLOWANCE_MS: u64 = 2_500;
 
-/// Produces the reports for sbd. All times count from the start of the node daemon.
+/// Produces the reports for sbd. All times are relative to the start of the node daemon.
 #[derive(Debug, Default)]
 pub struct Voucher {
     /// The time of the last report.
     told: Option<Duration>,
-    /// The end of the last standstill.
+    /// The end of the last stall.
     woke: Duration,
-    /// The last report was withheld.
+    /// `true` if the last report was withheld.
     is_withheld: bool,
 }
 
@@ -45,8 +48,8 @@ impl Voucher {
         self.told.is_none_or(|told| now.saturating_sub(told) >= pause)
     }
 
-    /// Returns the state of this node, or `None` if its view may be outdated. With `two_node`, each half
-    /// of a pair has quorum alone.
+    /// Returns this node's cluster state, or `None` if its view may be stale. `two_node` is `true`
+    /// if each of two nodes has quorum alone.
     pub fn report(
         &mut self,
         now: Duration,
@@ -66,7 +69,8 @@ impl Voucher {
     }
 }
 
-/// Returns the input that tells the other nodes how long this host lives without them.
+/// Returns the input that announces how soon this host's watchdog resets it after it loses the
+/// cluster.
 pub fn promise(guard: report::Guard, token_ms: u64) -> Input {
     match guard {
         report::Guard::Disks => Input::Guarded { watchdog_ms: 0, ends_after_ms: Guard::NEVER },
@@ -79,8 +83,8 @@ pub fn promise(guard: report::Guard, token_ms: u64) -> Input {
     }
 }
 
-/// Tells whether a view still holds: its members were heard lately, and so many of them after the last
-/// standstill that the others cannot have gone on without this node.
+/// Returns `true` if the view is still valid. All members must have sent recent heartbeats, and a
+/// majority must have done so since the last stall.
 fn is_current(view: u64, heard: Silence, awake: Duration) -> bool {
     let longest = Duration::from_millis(heard.token_ms) + STANDSTILL;
     heard.view == view
@@ -88,7 +92,8 @@ fn is_current(view: u64, heard: Silence, awake: Duration) -> bool {
         && Duration::from_millis(heard.majority_ms) <= awake.saturating_sub(SETTLING)
 }
 
-/// `may_be_split`: without the other members this node has quorum, and so may they.
+/// Returns the cluster state to report to sbd. `may_be_split` is `true` if both this node and its
+/// peer can have quorum alone.
 fn state(view: &View, me: NodeId, may_be_split: bool, fencings: &[&Record]) -> ClusterState {
     let boot = view.members.get(&me).map(|member| member.boot);
     let is_for_us = |record: &&&Record| {

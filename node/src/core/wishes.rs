@@ -1,12 +1,13 @@
-//! What the controller writes into the configuration by itself: versions, names, node entries.
+//! The configuration updates that the controller makes automatically: versions, names and node
+//! entries.
 
 use cib::Element;
 use crmd::core::interface::Wish;
 
-/// The set of properties that always comes first.
+/// The ID of the default cluster property set, which takes precedence over all others.
 pub(super) const BOOTSTRAP: &str = "cib-bootstrap-options";
 
-/// Makes the document say what the controller wants; leaves it alone where it does already.
+/// Applies a controller update to the CIB. Applying it twice has no further effect.
 pub(super) fn write_wish(document: &mut Element, wish: &Wish) {
     let configuration = document.child_or_insert("configuration");
     match wish {
@@ -33,8 +34,8 @@ pub(super) fn write_wish(document: &mut Element, wish: &Wish) {
     }
 }
 
-/// Has a node's entry with this number and name, and no other one with the name. A configuration of another
-/// cluster has other numbers, and Heartbeat wrote names or UUIDs.
+/// Ensures that exactly one node entry has `name`, and that it has this `id`. An imported CIB may
+/// have other IDs, such as Heartbeat's names or UUIDs.
 fn name_node(nodes: &mut Element, id: &str, name: &str) {
     let is_named = |node: &Element| {
         node.get("type") != Some("remote")
@@ -54,19 +55,19 @@ fn name_node(nodes: &mut Element, id: &str, name: &str) {
     }
 }
 
-/// Tells whether a document is the one that a log begins with.
+/// Returns `true` if the CIB is still at the initial version of a new cluster.
 pub(crate) fn is_untouched(document: &Element) -> bool {
     document.get("epoch") == Some("0") && document.get("admin_epoch") == Some("0")
 }
 
-/// Has a document that nobody has changed yet name the schema of new clusters.
+/// Sets the current schema on a CIB that is still at its initial version.
 pub(super) fn name_schema(document: &mut Element) {
     if is_untouched(document) {
         document.set("validate-with", cib::upgrade::CURRENT);
     }
 }
 
-/// Gives a document that nobody has changed yet the configuration of a restored one.
+/// Copies the restored configuration `seed` into a CIB that is still at its initial version.
 pub(super) fn restore(document: &mut Element, seed: &Element) {
     if !is_untouched(document) {
         return;
@@ -78,8 +79,8 @@ pub(super) fn restore(document: &mut Element, seed: &Element) {
     }
 }
 
-/// Gives a document the configuration and the version of one from before there was a log. What the
-/// controller has written, and what nodes were given meanwhile, is in it again.
+/// Replaces the configuration and version of `document` with those of the imported CIB `found`.
+/// Existing cluster properties and node attributes are reapplied on top.
 pub(super) fn adopt(document: &mut Element, found: &Element) {
     let before = document.child("configuration").cloned().unwrap_or_default();
     *document = found.clone();

@@ -1,5 +1,5 @@
-//! What an operator decides while nobody can write the configuration: who hears of it, and when it is
-//! written. [`super::decisions`] says what such a decision is.
+//! Distributes the standby and maintenance decisions made without quorum, and writes them to the
+//! CIB later. See [`super::decisions`].
 
 use std::sync::Arc;
 
@@ -16,12 +16,13 @@ use super::wishes;
 use super::work::Waiting;
 
 impl NodeCore {
-    /// Takes up what this node had kept.
+    /// Loads the decisions that an earlier incarnation saved.
     pub(super) fn remember_decisions(&mut self) {
         self.unwritten.decisions = Decisions::read(&std::mem::take(&mut self.settings.decisions));
     }
 
-    /// As the one who decides for nodes without quorum: an operator wants this.
+    /// Handles an operator's standby or maintenance request on the coordinator of a partition
+    /// without quorum.
     pub(super) fn decide_without_quorum(
         &mut self,
         now: Now,
@@ -66,7 +67,7 @@ impl NodeCore {
         self.answer(asker, Outcome { message, ..Outcome::done() }, out);
     }
 
-    /// Tells another node what was decided.
+    /// Sends the pending decisions to another node.
     pub(super) fn tell_decisions(&self, to: NodeId, out: &mut Vec<Output>) {
         let decisions = &self.unwritten.decisions;
         if !decisions.is_empty() {
@@ -74,7 +75,7 @@ impl NodeCore {
         }
     }
 
-    /// Hears what was decided, here or on another node.
+    /// Merges decisions made on this or another node, and saves and applies the new ones.
     pub(super) fn take_decisions(
         &mut self,
         now: Now,
@@ -82,7 +83,7 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         let base = base_of(self.store.committed());
-        // somebody who was away may have what is written, or void, long since
+        // A returning node may still have decisions that were written or superseded long ago.
         let counts = |one: &Decision| one.base == base || !self.can_write();
         if !self.unwritten.decisions.take(decisions.into_iter().filter(counts).collect()) {
             return;
@@ -91,12 +92,14 @@ impl NodeCore {
         self.tell_controller_config(now);
     }
 
-    /// Tells whether there is somebody who can write the configuration.
+    /// Returns `true` if the partition has quorum and a leader, so that the configuration is
+    /// writable.
     fn can_write(&self) -> bool {
         self.view.quorate && self.leadership.leader.is_some()
     }
 
-    /// Forgets what has become part of the configuration, and says what has not.
+    /// Discards the decisions made on other configuration versions, and warns about those that were
+    /// not written.
     pub(super) fn end_decisions(&mut self, out: &mut Vec<Output>) {
         let committed = Arc::clone(self.store.committed());
         if self.unwritten.decisions.is_empty()
@@ -117,26 +120,26 @@ impl NodeCore {
         }
     }
 
-    /// As DC: writes what was decided while there was none.
+    /// Writes the pending decisions to the CIB if this node is the DC.
     pub(super) fn write_decisions(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.duty() == Duty::Dc && self.unwritten.must_write(now.monotonic) {
             self.with_store(now, Waiting::Decisions, out);
         }
     }
 
-    /// Tells the controller the configuration, with what was decided beside it.
+    /// Sends the configuration to the controller, with the pending decisions applied.
     pub(super) fn tell_controller_config(&mut self, now: Now) {
         self.unwritten.lay_over(self.store.committed());
         let config = self.configuration();
         self.tell_controller(now, crmd::core::Event::Config(config));
     }
 
-    /// Returns the configuration as this node acts on it.
+    /// Returns the effective configuration, including the decisions made without quorum.
     pub fn configuration(&self) -> Arc<Element> {
         Arc::clone(self.unwritten.document().unwrap_or_else(|| self.store.committed()))
     }
 
-    /// Returns what was decided without quorum and is not written yet, in words.
+    /// Returns a warning for each decision that was made without quorum and is not in the CIB yet.
     pub fn unwritten_decisions(&self) -> Vec<String> {
         let words = |decision: &Decision| {
             format!(
@@ -169,7 +172,8 @@ mod tests {
         node.descendants().any(|pair| pair.get("value") == Some("on"))
     }
 
-    /// Three nodes that keep without quorum what they run, one of them cut off from the others.
+    /// Returns a three-node cluster with `no-quorum-policy=freeze`, its isolated node and the other
+    /// two nodes.
     fn cut_off() -> (Cluster, NodeId, [NodeId; 2]) {
         let freeze = [FENCED, &[("no-quorum-policy", "freeze")]].concat();
         let mut cluster = Cluster::with(3, &freeze, &["a"]);
@@ -197,7 +201,7 @@ mod tests {
         assert_eq!(cluster.code(decided), Some(ExitCode::Ok));
         assert!(cluster.home("a").is_empty(), "it was to be in standby");
         assert!(!is_standby(&cluster, others[0], alone));
-        // the node daemon starts again
+        // The decision survives a restart of the node daemon.
         cluster.kill_daemon(alone);
         cluster.start(alone, false);
         cluster.view(&[alone], false);

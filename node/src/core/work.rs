@@ -1,8 +1,8 @@
-//! What is done with the document, and how that is kept from holding the loop up: a DC that says
-//! nothing for a token's time loses the log's leadership.
+//! Tasks on the CIB store. They must not block the event loop, because a DC that is silent for a
+//! token timeout loses leadership.
 //!
-//! What takes long is handed out as a [`Job`] with a copy of the store. Until it comes back the store
-//! stays as it is, and whatever would change it waits for its turn. What is short is done at once.
+//! A long task runs in the background as a [`Job`] with a copy of the store. Until it finishes,
+//! other changes to the store are queued. Short tasks run immediately.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,28 +18,28 @@ use super::message::{Asker, Change, Outcome};
 use super::store::{self, Applied, Store, StoreError};
 use super::{changes, size, take_over, wishes};
 
-/// Work on more bytes of text than this is handed out: a build without optimisation reads and writes
-/// them in some ten milliseconds.
+/// The size above which a task runs in the background. A debug build processes this much XML in
+/// some tens of milliseconds.
 pub const AT_ONCE_BYTES: usize = 128 << 10;
 
-/// Something that needs the whole store for itself, or reads all of it.
+/// A task that modifies the store or reads all of it.
 #[derive(Debug)]
 pub(super) enum Task {
-    /// Makes a tool's change of the head.
+    /// Applies a tool's change to the head.
     Change { asker: Asker, change: Change, from: NodeId, client: String, time: WallTime },
-    /// Makes a change of what the controller wants the configuration to say.
+    /// Applies the controller's automatic updates to the head.
     Configure { wishes: Vec<Wish>, seed: Option<Arc<Element>>, client: String, time: WallTime },
-    /// Makes a change of what was decided without quorum.
+    /// Applies the decisions made without quorum to the head.
     Decide { decisions: Decisions, client: String, time: WallTime },
     /// Applies a committed entry.
     Apply { data: Vec<u8>, proposal: Option<RequestId> },
-    /// Takes everything from a snapshot.
+    /// Replaces the store with a snapshot.
     Restore { data: Vec<u8> },
-    /// Writes everything into a snapshot as of an entry.
+    /// Creates a snapshot at log entry `index`.
     Snapshot { index: u64 },
 }
 
-/// What came of a task.
+/// The result of a task.
 #[derive(Debug)]
 pub(super) enum Done {
     Change { asker: Asker, made: Result<Option<Proposal>, Outcome>, offered_by: Option<NodeId> },
@@ -48,21 +48,21 @@ pub(super) enum Done {
     Snapshot { index: u64, data: Vec<u8> },
 }
 
-/// A change that is ready for the log.
+/// A configuration change, encoded as a log entry.
 #[derive(Debug)]
 pub(super) struct Proposal {
     pub(super) entry: Vec<u8>,
     pub(super) digest: String,
 }
 
-/// A task that takes long.
+/// A task to run in the background, with its own copy of the store.
 #[derive(Debug)]
 pub struct Job {
     pub(super) store: Store,
     pub(super) task: Task,
 }
 
-/// What came of a job.
+/// The result of a background job, with the updated store.
 #[derive(Debug)]
 pub struct JobDone {
     pub(super) store: Store,
@@ -70,22 +70,22 @@ pub struct JobDone {
 }
 
 impl Job {
-    /// Does it; to be called where nobody waits.
+    /// Runs the job. This blocks, so it must not be called on the event loop.
     pub fn run(mut self) -> JobDone {
         let done = self.task.run(&mut self.store);
         JobDone { store: self.store, done }
     }
 }
 
-/// The job that has the store, and what waits for it.
+/// The background job that is using the store, and the operations queued behind it.
 #[derive(Debug, Default)]
 pub(super) struct Jobs {
-    /// In which term it was handed out, and who waits for what comes of it.
+    /// The term in which the running job started, and the requester of its result.
     under_way: Option<(Term, Option<Asker>)>,
     waiting: VecDeque<Waiting>,
 }
 
-/// What changes the store, or must find it up to date.
+/// A queued operation that modifies the store or needs it to be up to date.
 #[derive(Debug)]
 pub(super) enum Waiting {
     Effect(raft::Effect),
@@ -96,7 +96,7 @@ pub(super) enum Waiting {
     },
     Wishes(Vec<Wish>),
     Decisions,
-    /// The DC's answer to a question of a tool here.
+    /// The DC's response to a local tool's request.
     Answer {
         id: u64,
         outcome: Outcome,
@@ -104,32 +104,32 @@ pub(super) enum Waiting {
 }
 
 impl Jobs {
-    /// Tells whether the store is not yet what the log says.
+    /// Returns `true` if a job is running or queued, so that the store may lag behind the log.
     pub(super) fn is_behind(&self) -> bool {
         self.under_way.is_some() || !self.waiting.is_empty()
     }
 
-    /// Has something wait for the store.
+    /// Queues an operation on the store.
     pub(super) fn wait(&mut self, what: Waiting) {
         self.waiting.push_back(what);
     }
 
-    /// Takes what has waited longest, if the store is there.
+    /// Removes the oldest queued operation, unless a job is running.
     pub(super) fn take_next(&mut self) -> Option<Waiting> {
         if self.under_way.is_some() { None } else { self.waiting.pop_front() }
     }
 
-    /// Notes that a job has the store.
+    /// Records the start of a background job.
     pub(super) fn hand_out(&mut self, term: Term, asker: Option<Asker>) {
         self.under_way = Some((term, asker));
     }
 
-    /// Takes the store back; returns the term in which the job was handed out.
+    /// Records the end of the background job and returns the term in which it started.
     pub(super) fn take_back(&mut self) -> Option<Term> {
         self.under_way.take().map(|(term, _)| term)
     }
 
-    /// Tells whether a change that somebody asked for is being made, or waits for that.
+    /// Returns `true` if a change from `requester` is running or queued.
     pub(super) fn is_awaited_by(&self, asker: &Asker) -> bool {
         let waits =
             |what: &Waiting| matches!(what, Waiting::Change { asker: other, .. } if other == asker);
@@ -139,10 +139,10 @@ impl Jobs {
 }
 
 impl Task {
-    /// Returns how much text is to be read or written.
+    /// Estimates the number of bytes that the task must process.
     pub(super) fn bytes(&self, store: &Store) -> usize {
         match self {
-            // what comes of it is validated as a whole
+            // The whole resulting CIB is validated.
             Self::Change { change, .. } => store.bytes().saturating_add(change.xml.len()),
             Self::Configure { seed, .. } => {
                 let restores = seed.is_some() && wishes::is_untouched(store.head());
@@ -154,7 +154,7 @@ impl Task {
         }
     }
 
-    /// Returns who asked for it.
+    /// Returns the requester if the task is a tool's change.
     pub(super) fn asker(&self) -> Option<Asker> {
         if let Self::Change { asker, .. } = self { Some(*asker) } else { None }
     }
@@ -204,7 +204,7 @@ impl Task {
     }
 }
 
-/// Makes a document that was made from the head the next one; none when nothing changes.
+/// Proposes `document`, which must be derived from the head. Returns `None` if nothing changes.
 fn propose(
     store: &mut Store,
     mut document: Element,

@@ -1,4 +1,4 @@
-//! What can be seen of nodes that are not here: whether their pcsd answers.
+//! Checks whether pcsd is reachable on offline nodes.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -9,16 +9,16 @@ use pcs::cluster::known_hosts::{DEFAULT_PORT, Destination, KnownHosts};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 
-/// How often it is tried, and how long a host may take.
+/// The interval between checks.
 const PAUSE: Duration = Duration::from_secs(5);
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Tries to connect to the pcsd of each node that is away.
+/// Periodically connects to pcsd on each offline node.
 #[derive(Debug)]
 pub(super) struct Absent {
     known_hosts: PathBuf,
     tries: JoinSet<(NodeId, bool)>,
-    /// When it was tried last, as time since the start.
+    /// The time of the last check, relative to the daemon's start.
     tried: Option<Duration>,
     answers: BTreeMap<NodeId, bool>,
 }
@@ -33,12 +33,13 @@ impl Absent {
         }
     }
 
-    /// Tells whether a node's pcsd answered; none where nobody has tried yet.
+    /// Returns whether a node's pcsd was reachable, or `None` if it has not been checked yet.
     pub(super) fn answers(&self, node: NodeId) -> Option<bool> {
         self.answers.get(&node).copied()
     }
 
-    /// Looks at the nodes that are away now: their names, and their addresses in the cluster.
+    /// Collects finished checks and starts new ones if due. `away` has the name and cluster
+    /// addresses of each offline node.
     pub(super) fn look(&mut self, now: Duration, away: &BTreeMap<NodeId, (String, Vec<String>)>) {
         while let Some(tried) = self.tries.try_join_next() {
             if let Ok((node, answers)) = tried {
@@ -65,7 +66,7 @@ impl Absent {
     }
 }
 
-/// Tells whether a connection to one of these places can be made.
+/// Returns `true` if a TCP connection to any of the destinations succeeds.
 async fn answers(places: Vec<Destination>) -> bool {
     for place in places {
         let connect = TcpStream::connect((place.addr.as_str(), place.port));

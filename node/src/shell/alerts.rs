@@ -1,4 +1,4 @@
-//! Runs alert agents: those of one recipient one after the other, as the cluster's own user.
+//! Runs alert agents as the cluster user. Calls for the same recipient run in order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -10,26 +10,26 @@ use tokio::sync::mpsc;
 
 use crate::core::alerts::{AlertCall, OWN_ALERTS};
 
-/// Calls that may wait for one recipient; more of them are dropped, and that is said.
+/// The maximum number of queued calls per recipient. Further calls are dropped with a warning.
 const WAITING_MAX: usize = 256;
 
-/// Who runs the agents where there is no such user.
+/// The users to run agents as, in order of preference.
 const USERS: [&str; 2] = ["hacluster", "nobody"];
 
-/// See the module.
+/// The queues of alert agent calls, one per recipient.
 #[derive(Debug, Default)]
 pub(super) struct Alerts {
-    /// Counts the events of this node, so that a recipient can put them in order.
+    /// The sequence number of this node's last event, with which recipients can order alerts.
     sequence: u64,
     recipients: BTreeMap<String, mpsc::Sender<AlertCall>>,
     failures: Failures,
 }
 
-/// What went wrong, until somebody takes it.
+/// The error messages of failed agents that have not been collected yet.
 type Failures = Arc<Mutex<BTreeSet<String>>>;
 
 impl Alerts {
-    /// Has agents called for one event.
+    /// Queues the agent calls for one event.
     pub(super) fn tell(&mut self, calls: Vec<AlertCall>) {
         if calls.is_empty() {
             return;
@@ -55,13 +55,13 @@ impl Alerts {
         }
     }
 
-    /// Returns what went wrong since the last call.
+    /// Returns the error messages since the last call.
     pub(super) fn take_failures(&self) -> BTreeSet<String> {
         self.failures.lock().map(|mut failures| std::mem::take(&mut *failures)).unwrap_or_default()
     }
 }
 
-/// Writes a time with `date`'s letters. `%N` has a width of its own there, like `%06N`.
+/// Formats a time like `date`, including `%N` with a width such as `%06N`.
 fn written(now: &Zoned, format: &str) -> String {
     let nanoseconds = format!("{:09}", now.timestamp().subsec_nanosecond());
     let mut rest = format;
@@ -76,7 +76,7 @@ fn written(now: &Zoned, format: &str) -> String {
             plain.push_str(&nanoseconds[..width]);
             rest = &letter[end + 1..];
         } else {
-            // the letter itself may be a percent sign
+            // Copy both characters, because the second may itself be a percent sign.
             let Some(next) = letter.chars().nth(1).map(|letter| 1 + letter.len_utf8()) else {
                 plain.push_str("%%");
                 rest = "";
@@ -114,7 +114,7 @@ async fn run(id: &str, call: AlertCall) -> Result<(), String> {
     let mut arguments = vec!["as-user".to_owned(), USERS.join(",")];
     match call.path.strip_prefix(OWN_ALERTS) {
         Some(kind) => {
-            // this program, also where that user may not enter the folder that it is in
+            // This path works even if the user has no access to the program's directory.
             arguments.push("/proc/self/exe".to_owned());
             arguments.extend(["agent", "alert", kind].map(str::to_owned));
         }

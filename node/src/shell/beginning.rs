@@ -1,5 +1,5 @@
-//! What this node does once, after it has started: it offers the configuration that it found, and
-//! goes into the state in which it is to join, before its executor may start anything.
+//! One-time tasks after the daemon starts: offer an existing `cib.xml` to the cluster and apply
+//! `PCMK_node_start_state`. The executor connection waits for them where necessary.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -17,26 +17,28 @@ use super::found::{self, Found};
 use super::showing::Shown;
 use super::tools::ToolInput;
 
-/// What there is to do.
+/// The inputs of the one-time startup tasks.
 #[derive(Debug)]
 pub(super) struct Beginning {
     pub(super) me: NodeId,
     pub(super) name: NodeName,
     pub(super) found: Found,
     pub(super) state: StartState,
-    /// Set once the state was reached.
+    /// The marker file that is created once the start state has been applied.
     pub(super) mark: PathBuf,
     pub(super) tools: mpsc::Sender<ToolInput>,
     pub(super) shown: Shown,
 }
 
-/// The state holds for a start of the cluster on this host, not for a daemon that is brought back
-/// after a crash: a person may have changed it meanwhile.
+/// Returns the path of the marker file that records that the start state was applied.
+///
+/// The state is not applied again after a crash, because an operator may have changed it since.
 pub(super) fn mark(paths: &Paths) -> PathBuf {
     paths.run_dir().join("start-state")
 }
 
-/// Forgets that the state was reached: this node has left in order.
+/// Removes the start state marker after a graceful shutdown, so that the next start applies the
+/// state again.
 pub(super) fn forget(paths: &Paths) {
     match std::fs::remove_file(mark(paths)) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
@@ -47,18 +49,19 @@ pub(super) fn forget(paths: &Paths) {
 }
 
 impl Beginning {
-    /// Does it all; `may_link` lets the executor be linked.
+    /// Runs the startup tasks. Drops `may_link` as soon as the executor may be connected.
     pub(super) async fn run(mut self, may_link: oneshot::Sender<()>) {
         let mut may_link = Some(may_link);
         let is_due = self.state != StartState::AsBefore && !self.mark.exists();
-        // only a standby has to be known before anything may start here
+        // Only standby must take effect before resources can start here.
         let waits_for_state = is_due && self.state != StartState::Online;
         for remark in std::mem::take(&mut self.found.remarks) {
-            // the loop is gone only when this process ends
+            // Sending fails only when the process is exiting.
             let _told = self.tools.send(ToolInput::Remark(remark)).await;
         }
         if let Some(offer) = self.found.offer.take() {
-            // The node is online when its executor has joined. Whoever waits for that must find the configuration.
+            // The node is online once its executor has joined. Delay that, so that scripts waiting
+            // for it find the imported configuration.
             let mut offered = std::pin::pin!(found::offer(offer, &self.tools, &self.shown));
             if tokio::time::timeout(Duration::from_millis(TIMEOUT_MS), &mut offered).await.is_err()
             {
@@ -102,7 +105,7 @@ impl Beginning {
     }
 }
 
-/// Returns a node's element with its attribute `standby`, under the ids that it has already.
+/// Returns a `node` element that sets `standby` to `value`, reusing the IDs in `document`.
 fn with_standby(document: &Element, id: &str, name: &str, value: &str) -> Element {
     let known = document.descendants().find(|node| node.name() == "node" && node.id() == Some(id));
     let sets = known.into_iter().flat_map(Element::children);

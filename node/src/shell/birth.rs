@@ -1,8 +1,8 @@
-//! How a cluster begins: the mark that `pcs cluster setup` leaves beside an empty store, and the configuration in
-//! it, where `pcs config restore` has left one.
+//! Handles the marker file with which `pcs cluster setup` allows a new replicated log. After
+//! `pcs config restore`, the file contains the initial configuration.
 //!
-//! The mark is good for one birth of the log, which each node has alone. The configuration is needed until the
-//! log has its first change: that comes with the first DC, and this daemon may start anew before.
+//! The marker is valid for one log creation on each node. The configuration is kept until the first
+//! DC writes the first change, because the daemon may restart before that.
 
 use std::fs;
 use std::io;
@@ -13,25 +13,26 @@ use cib::Element;
 
 use crate::core::is_untouched;
 
-/// Where the configuration is after the birth.
+/// The file that holds the initial configuration after the log has been created.
 const FIRST: &str = "first-configuration.xml";
 
-/// What a node has of the beginning of its cluster.
+/// The bootstrap state of a new cluster on this node.
 #[derive(Debug)]
 pub(super) struct Birth {
     mark: PathBuf,
     first: PathBuf,
-    /// An empty store may begin a log.
+    /// `true` if the marker exists, so that a new replicated log may be created.
     pub(super) is_marked: bool,
-    /// The log has no change yet, and is to begin with this.
+    /// The initial configuration, kept until the log has its first change.
     pub(super) configuration: Option<Arc<Element>>,
 }
 
 impl Birth {
-    /// Looks at what is there. A log that has begun makes the mark void.
+    /// Reads the marker and the initial configuration. If a log already exists, the marker is
+    /// consumed.
     ///
     /// # Errors
-    /// What is there cannot be read, in a sentence.
+    /// Returns a message if a file cannot be read or parsed.
     pub(super) fn read(mark: PathBuf, has_log: bool) -> Result<Self, String> {
         let first = mark.with_file_name(FIRST);
         let mut birth = Self { mark, first, is_marked: false, configuration: None };
@@ -45,20 +46,22 @@ impl Birth {
         Ok(birth)
     }
 
-    /// The log has begun: the mark is void, and the configuration in it stays under another name.
+    /// Removes the marker after the log has been created. A configuration in it is kept under
+    /// another name.
     pub(super) fn has_happened(&self) {
         let is_empty = fs::metadata(&self.mark).is_ok_and(|mark| mark.len() == 0);
         let done = match is_empty {
             true => fs::remove_file(&self.mark),
             false => fs::rename(&self.mark, &self.first),
         };
-        // a mark that came back with a loss of power could begin another log later
+        // Sync the directory, because a marker that reappears after a power loss could create a
+        // second log.
         let done =
             done.and_then(|()| self.mark.parent().map_or(Ok(()), exec::files::sync_directory));
         tell_failure(done, "the mark of the cluster's birth stays");
     }
 
-    /// The log has this configuration: what it was to begin with is needed no more.
+    /// Deletes the initial configuration once the committed `document` has had its first change.
     pub(super) fn is_configured(&mut self, document: &Element) {
         if self.configuration.take_if(|_| !is_untouched(document)).is_some() {
             let done = fs::remove_file(&self.first);
@@ -75,7 +78,7 @@ fn tell_failure(done: io::Result<()>, what: &str) {
     }
 }
 
-/// Reads the configuration in a file; the mark of a new cluster is empty.
+/// Reads the configuration in `file`. Returns `None` if the file is missing or empty.
 fn configuration(file: &Path) -> Result<Option<Arc<Element>>, String> {
     let path = file.display();
     let text = match fs::read_to_string(file) {

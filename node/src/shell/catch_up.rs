@@ -1,7 +1,8 @@
-//! Delays queries until the published document has the changes that were committed before they arrived.
+//! Delays queries until the published CIB has the changes that were committed before the queries
+//! arrived.
 //!
-//! A majority can commit a change before this node has it on disk. Without the delay, a command would not see the
-//! result of the command before it.
+//! A majority can commit a change before this node has it on disk. Without the delay, a command
+//! might not see the result of the previous command.
 
 use std::time::Duration;
 
@@ -10,25 +11,25 @@ use tokio::time::Instant;
 
 use crate::core::LogProgress;
 
-/// Time without progress after which queries get the older document, so that a node whose disk hangs still shows its
-/// status.
+/// The time without progress after which queries get the stale CIB, so that a node with a hung disk
+/// still shows its status.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug)]
 struct Position {
     /// The last log entry that is known to be committed.
     committed: u64,
-    /// The last log entry that the published document includes.
+    /// The last log entry that the published CIB includes.
     published: u64,
     /// The time of the last progress, or the time when the node fell behind.
     since: Instant,
 }
 
-/// The position of the published document in the log. Owned by the loop.
+/// The position of the published CIB in the replicated log. The event loop owns it.
 #[derive(Debug)]
 pub(super) struct CatchUp(watch::Sender<Position>);
 
-/// A handle with which queries wait.
+/// A handle with which queries wait for the published CIB to catch up.
 #[derive(Clone, Debug)]
 pub(super) struct CaughtUp(watch::Receiver<Position>);
 
@@ -39,7 +40,7 @@ impl CatchUp {
         (Self(sender), CaughtUp(receiver))
     }
 
-    /// Records the committed entry. Call this before a tool is told that its change is done.
+    /// Records the committed index. Call this before reporting a successful change to a tool.
     pub(super) fn committed(&self, now: Instant, progress: LogProgress) {
         self.0.send_if_modified(|position| {
             if position.published >= position.committed {
@@ -49,12 +50,12 @@ impl CatchUp {
         });
     }
 
-    /// Returns true if the configuration has entries that the published document lacks.
+    /// Returns `true` if the configuration has entries that the published CIB lacks.
     pub(super) fn has_unpublished(&self, progress: LogProgress) -> bool {
         progress.applied.is_some_and(|applied| applied != self.0.borrow().published)
     }
 
-    /// Releases the queries that waited for the document that was just published.
+    /// Releases the queries that were waiting for the newly published CIB.
     pub(super) fn published(&self, now: Instant, progress: LogProgress) {
         if let Some(applied) = progress.applied.filter(|_| self.has_unpublished(progress)) {
             self.0.send_modify(|position| (position.published, position.since) = (applied, now));
@@ -63,11 +64,12 @@ impl CatchUp {
 }
 
 impl CaughtUp {
-    /// Waits until the document has the entries that are committed now, for at most [`TIMEOUT`].
+    /// Waits until the published CIB has all entries that are committed now, for at most
+    /// [`TIMEOUT`].
     pub(super) async fn wait(&self) {
         let mut position = self.0.clone();
         let Position { committed, since, .. } = *position.borrow();
-        // the committed index goes down when the log is replaced
+        // The committed index decreases when the log is replaced.
         let reached = position.wait_for(|now| now.published >= committed.min(now.committed));
         if tokio::time::timeout_at(since + TIMEOUT, reached).await.is_err() {
             tracing::debug!("a query gets a configuration that lacks committed changes");

@@ -1,4 +1,4 @@
-//! What the node daemon takes from corosync.conf: the nodes, their addresses, and which one this is.
+//! Reads the nodes and their addresses from corosync.conf, and identifies the local node.
 
 use std::fs;
 use std::io;
@@ -13,7 +13,7 @@ use crate::core::Nodelist;
 
 use super::peers::PeerAddress;
 
-/// Why the node daemon cannot start, in one sentence with the way out.
+/// An error that prevents the node daemon from starting. The message includes the remedy.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(super) struct Fatal(String);
@@ -37,14 +37,14 @@ pub(super) fn read_conf(path: &Path) -> Result<Conf, Fatal> {
     conf::load(&bytes, &path.display().to_string()).map_err(|e| fatal(e.to_string()))
 }
 
-/// Says what somebody should look at in a file that is used all the same.
+/// Logs the warnings from parsing corosync.conf.
 pub(super) fn tell_warnings(conf: &Conf) {
     for warning in &conf.warnings {
         tracing::warn!("{}", warning.in_file(&conf.file));
     }
 }
 
-/// Returns the nodes of corosync.conf and which of them it gives no name.
+/// Returns the node list from corosync.conf, noting which nodes have no name.
 pub(super) fn nodelist(conf: &Conf) -> Nodelist {
     let unnamed = conf.nodes.values().filter(|node| !node.named);
     Nodelist {
@@ -58,7 +58,7 @@ pub(super) fn host_name() -> String {
     name.map(|name| name.to_string_lossy().into_owned()).unwrap_or_default()
 }
 
-/// Finds which of the nodes this host is: by its hostname, else by its addresses.
+/// Finds this host's node entry by host name, or else by address.
 pub(super) fn local_node<'a>(conf: &'a Conf, path: &Path) -> Result<&'a NodeEntry, Fatal> {
     let host_name = host_name();
     let resolve = |name: &str| -> Vec<IpAddr> {
@@ -93,8 +93,8 @@ pub(super) fn cluster_name(conf: &Conf) -> String {
     conf.totem.cluster_name.clone().unwrap_or_default()
 }
 
-/// Returns where each peer listens. One whose name has no address yet is dialled once the
-/// heartbeats have found it.
+/// Returns the addresses of each peer. A peer with an unresolved name gets none until its
+/// heartbeats arrive.
 pub(super) fn peer_addresses(conf: &Conf, me: NodeId, known: &Addresses) -> Vec<PeerAddress> {
     let peers = conf.nodes.keys().filter(|id| **id != me);
     let address = |id: &NodeId| PeerAddress {

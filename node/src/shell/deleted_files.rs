@@ -1,6 +1,8 @@
-//! Restores the node's files when they are deleted while it runs, as by a purge of Pacemaker's packages.
+//! Restores the node's files if they are deleted while it runs, for example by a purge of
+//! Pacemaker's packages.
 //!
-//! Without them the node would keep working and fail at its next start. The log restores itself in its own thread.
+//! Without them the node would keep working but fail at its next start. The replicated log is
+//! restored separately by its own thread.
 
 use std::time::Duration;
 
@@ -14,10 +16,11 @@ use super::tools::ToolInput;
 /// The time between two checks.
 pub(super) const INTERVAL: Duration = Duration::from_secs(1);
 
-/// A restore that keeps failing is reported again after so many checks, so that `pcs status` keeps showing it.
+/// The number of checks after which a failing restore is reported again, so that `pcs status` keeps
+/// showing it.
 const CHECKS_PER_REMINDER: u32 = 300;
 
-/// Starts the thread, which ends with the node daemon's loop.
+/// Starts the thread that restores deleted files. It exits when the daemon's event loop ends.
 #[allow(clippy::disallowed_methods, reason = "a thread of its own")]
 pub(super) fn watch(
     paths: &Paths,
@@ -52,7 +55,7 @@ pub(super) fn watch(
             }
             failed_checks = if report.failed.is_empty() { 0 } else { failed_checks + 1 };
             for text in texts {
-                // the loop is gone only when this process ends
+                // Sending fails only when the process is exiting.
                 let _told = daemon.blocking_send(ToolInput::Remark(text));
             }
             std::thread::sleep(INTERVAL);

@@ -1,5 +1,5 @@
-//! What the node daemon writes: the log on a thread of its own, documents and inputs on another, so that
-//! neither the loop nor the heartbeats ever wait for a disk.
+//! The node daemon's disk writes. One thread writes the replicated log and another writes all other
+//! files, so that the event loop and heartbeats never wait for a disk.
 
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
@@ -19,27 +19,27 @@ use membership::raft::record::Record;
 use model::WallTime;
 use status::event_files::EventFiles;
 
-/// What became of a batch of the log.
+/// An event from the thread that writes the replicated log.
 #[derive(Debug)]
 pub(crate) enum LogDone {
-    /// On disk.
+    /// The batch was written.
     Written { seq: u64, took_ms: u64 },
-    /// Not on disk.
+    /// The batch could not be written.
     Failed { seq: u64, error: String },
-    /// There was no room for a batch, and now there is.
+    /// The disk has space again after it was full.
     RoomAgain,
     /// The log was deleted, and has been written again.
     Restored,
 }
 
-/// How often a full disk is looked at.
+/// The interval between checks of a full disk.
 const ROOM_PAUSE: Duration = Duration::from_secs(1);
 
-/// So much must be free, beside twice the batch that had no room, before the log goes on: it shall not end again
-/// at once.
+/// The free space required before the log resumes, in addition to twice the size of the failed
+/// batch. It prevents an immediate second failure.
 const ROOM_BYTES: u64 = 4 << 20;
 
-/// A batch for the log.
+/// A batch of records to append to the replicated log.
 #[derive(Debug)]
 pub(crate) struct Batch {
     pub(crate) seq: u64,
@@ -47,7 +47,7 @@ pub(crate) struct Batch {
     pub(crate) sync: bool,
 }
 
-/// Starts the log's thread; it ends when the sender is dropped.
+/// Starts the thread that writes the replicated log. It exits when the sender is dropped.
 pub(crate) fn log_thread(
     mut store: LogStore,
     done: mpsc::UnboundedSender<LogDone>,
@@ -78,7 +78,7 @@ pub(crate) fn log_thread(
             }
             if is_full {
                 wait_for_room(&store, ROOM_BYTES + 2 * log_store::size_of(&records), &done);
-                // nobody may be there any more who wants to know
+                // The receiver may already be gone.
                 let _told = done.send(LogDone::RoomAgain);
                 return;
             }
@@ -87,7 +87,8 @@ pub(crate) fn log_thread(
     Ok(sender)
 }
 
-/// Waits for a batch, and meanwhile restores a log that somebody deletes. `reported` counts the restores so far.
+/// Waits for the next batch, restoring the log files if they are deleted meanwhile. `reported` is
+/// the number of restores reported so far.
 fn next_batch(
     batches: &std_mpsc::Receiver<Batch>,
     store: &mut LogStore,
@@ -99,14 +100,14 @@ fn next_batch(
             done.send(LogDone::Restored).ok()?;
         }
         match batches.recv_timeout(super::deleted_files::INTERVAL) {
-            // The next batch reports a failure, and stops the log.
+            // If this fails, the next batch reports the error and stops the log.
             Err(std_mpsc::RecvTimeoutError::Timeout) => drop(store.restore()),
             received => return received.ok(),
         }
     }
 }
 
-/// Returns when the disk has room again, or nobody wants to know any more.
+/// Blocks until the disk has `bytes` free or the receiver of `done` is dropped.
 #[allow(clippy::disallowed_methods, reason = "the log's thread, which no executor shares")]
 fn wait_for_room(store: &LogStore, bytes: u64, done: &mpsc::UnboundedSender<LogDone>) {
     while !store.has_room_for(bytes) && !done.is_closed() {
@@ -114,68 +115,67 @@ fn wait_for_room(store: &LogStore, bytes: u64, done: &mpsc::UnboundedSender<LogD
     }
 }
 
-/// Something to write for people.
+/// A request to the file writer thread.
 #[derive(Debug)]
 pub(crate) enum Paper {
-    /// The document as committed: `cib.xml`, the former ones as `cib-N.raw`.
+    /// The committed CIB, written to `cib.xml`. Previous versions are kept as `cib-N.raw`.
     Document(Arc<Element>),
-    /// A document that is void here.
+    /// A superseded CIB to archive.
     Archive { document: Arc<Element>, why: String },
-    /// The document when the nodes of a pair began to change it apart.
+    /// The CIB at the time a two-node cluster split.
     BeforeSplit(Arc<Element>),
-    /// What was decided without quorum; empty = nothing any more.
+    /// The decisions made without quorum. An empty string clears them.
     Decisions(String),
-    /// This node's transient attributes; empty when it leaves.
+    /// This node's transient attributes. The string is empty when the node leaves.
     Attributes(String),
-    /// The number of the view, so that a later incarnation counts on.
+    /// The view number, from which a later incarnation continues counting.
     View(u64),
-    /// An event of the journal, as a line.
+    /// A journal event as one line.
     Event(String),
     /// The fencing history.
     Fencings { path: PathBuf, archive: stonithd::core::Archive },
-    /// An input of the scheduler.
+    /// A scheduler input.
     Input { severity: Severity, document: Arc<Element>, now: WallTime },
 }
 
-/// How far papers stand back: a tenth of the processor where somebody else wants it.
+/// The nice value of the file writer thread, which gives it about a tenth of a contended CPU.
 const PAPERS_NICENESS: i32 = 10;
 
-/// Whoever made a change is answered, and what follows from it begun, before it is written down
-/// for people.
+/// The delay before files are written, which lets the response to a change and its transition go
+/// first.
 const PAPERS_DELAY: Duration = Duration::from_millis(10);
 
-/// While an input is packed, the thread rests so many times as long as it works: one that works
-/// without a rest takes a part of the other processors' speed as well, whatever its niceness.
+/// The ratio of sleep to work while a scheduler input is compressed. A constantly busy thread slows
+/// the other CPUs too, whatever its nice value.
 const REST: u32 = 4;
 
-/// Inputs that may wait while there is rest, and documents that may wait at all: each of them is a
-/// checkpoint, but of a flood of changes only the last ones can be.
+/// The maximum number of queued CIB versions, beyond which the oldest are dropped. With this many
+/// scheduler inputs queued, the thread stops throttling.
 const BACKLOG_MAX: usize = 16;
 
-/// Former documents that are kept.
+/// The number of previous CIB versions kept on disk.
 const DOCUMENTS_MAX: u64 = 100;
 
-/// A document that could not be written is tried again after this time.
+/// The delay before a failed write of `cib.xml` is retried.
 const AGAIN: Duration = Duration::from_secs(5);
 
-/// What belongs to the document and is made anew with it.
+/// The write options for auxiliary files such as `cib.xml.sig`, which need no sync of their own.
 const BESIDE: Keeping = Keeping { synced: false, ..Keeping::CONFIGURATION };
 
-/// What keeps the document from being written, while it does.
+/// A receiver for the current error in writing `cib.xml`, if there is one.
 pub(crate) type PaperTrouble = watch::Receiver<Option<String>>;
 
-/// The thread that writes documents and inputs.
+/// The handle of the thread that writes the CIB, scheduler inputs and other files.
 #[derive(Debug)]
 pub(crate) struct Papers {
-    /// What it is given; it ends when that is dropped, and all is written.
+    /// The request queue. When it is dropped, the thread finishes all writes and exits.
     pub(crate) sender: std_mpsc::Sender<Paper>,
-    /// What keeps it from its work.
+    /// The current error in writing `cib.xml`, if there is one.
     pub(crate) trouble: PaperTrouble,
-    /// The thread itself.
     pub(crate) thread: JoinHandle<()>,
 }
 
-/// Starts the thread that writes documents and inputs.
+/// Starts the thread that writes the CIB, scheduler inputs and other files.
 pub(crate) fn paper_thread(
     cib_dir: PathBuf,
     view_file: PathBuf,
@@ -200,8 +200,8 @@ pub(crate) fn paper_thread(
         ending: false,
     };
     let thread = std::thread::Builder::new().name("papers".to_owned()).spawn(move || {
-        // to pack an input of a large cluster takes longer than to answer the tool that caused it,
-        // and nobody waits for papers (a thread of Linux has a niceness of its own)
+        // Lower this thread's priority (on Linux, the nice value is per thread). Compressing a
+        // large input is slow, and no request waits for these files.
         if let Err(error) = rustix::process::setpriority_process(None, PAPERS_NICENESS) {
             tracing::debug!(%error, "papers are written as if they were urgent");
         }
@@ -215,17 +215,17 @@ struct Writer {
     view_file: PathBuf,
     attributes_file: PathBuf,
     events: EventFiles,
-    /// Said once, until it is over.
+    /// `true` while writing events fails, so that the warning is logged only once.
     events_fail: bool,
     inputs: Inputs,
     told: watch::Sender<Option<String>>,
     papers: std_mpsc::Receiver<Paper>,
-    /// Documents that are not written yet, oldest first.
+    /// The CIB versions that are not written yet, oldest first.
     documents: VecDeque<Arc<Element>>,
-    /// The newest one, where it could not be written.
+    /// The newest CIB version, if writing it failed.
     unwritten: Option<Arc<Element>>,
     waiting: VecDeque<(Severity, Arc<Element>, WallTime)>,
-    /// Nobody gives it papers any more: what waits is written without a rest.
+    /// `true` once the sender is dropped. The remaining files are then written without throttling.
     ending: bool,
 }
 
@@ -306,8 +306,8 @@ impl Writer {
         }
     }
 
-    /// Waits for so long, unless too many inputs wait; takes what comes meanwhile, and writes the
-    /// documents, which people look at first.
+    /// Accepts requests for the duration `time`, or not at all if too many inputs are queued. Then
+    /// writes the pending CIB versions, which take priority.
     fn rest(&mut self, time: Duration) {
         let until = Instant::now() + time;
         while !self.ending {
@@ -355,18 +355,18 @@ impl Writer {
     }
 }
 
-/// The document when the nodes of a pair began to change it apart.
+/// The file with the CIB from the time a two-node cluster split.
 const BEFORE_SPLIT: &str = "cib-before-split.xml";
 
-/// What was decided without quorum and is not written yet.
+/// The file with the decisions that were made without quorum and are not in the CIB yet.
 pub(crate) const DECISIONS: &str = "without-quorum.json";
 
-/// Returns what was changed here since the other node of the pair was lost, as a patch that fits a
-/// document of any version; none where that is not known, or nothing.
+/// Returns this node's changes since the two-node cluster split, as a patch without version checks.
+/// Returns `None` if there are none or the base is unknown.
 fn own_changes(cib_dir: &Path, document: &Element) -> Option<Element> {
     let text = std::fs::read_to_string(cib_dir.join(BEFORE_SPLIT)).ok()?;
     let mut before = cib::parse(&text).ok()?;
-    // the versions of the whole are no change that somebody made
+    // Exclude the root element's version attributes from the diff.
     before.copy_attributes(document);
     let patch = cib::patch::diff_unversioned(&before, document);
     (!cib::patch::is_empty(&patch)).then_some(patch)
@@ -401,7 +401,7 @@ fn archive(cib_dir: &Path, document: &Element, why: &str) {
     }
 }
 
-/// Writes `cib.xml` and its digest; the former one becomes `cib-N.raw` with `.sig`.
+/// Writes `cib.xml` and its digest. The previous file is kept as `cib-N.raw` with its `.sig`.
 fn save(cib_dir: &Path, document: &Element) -> std::io::Result<()> {
     let text = document.to_xml();
     let file = cib_dir.join("cib.xml");
@@ -421,27 +421,29 @@ fn save(cib_dir: &Path, document: &Element) -> std::io::Result<()> {
         files::replace(&last, next.to_string().as_bytes(), BESIDE)?;
     }
     files::replace(&signature, cib::digest::v1(document).as_bytes(), BESIDE)?;
-    // last, since waiting for the disk once is enough: names get there in their order
+    // Write this file last. Its sync also covers the earlier renames, which reach the disk in
+    // order.
     files::replace(&file, text.as_bytes(), Keeping::CONFIGURATION)
 }
 
-/// Tells whether a document would fit on the disk. To save one that does not fit gives the last checkpoint another
-/// name each time, at the cost of an older one.
+/// Returns `true` if `document` fits on the disk. Check this before a retry, because each failed
+/// save overwrites an older checkpoint.
 fn has_room(cib_dir: &Path, document: &Element) -> bool {
     let text = document.to_xml();
-    // a trial that must fail would take the last bytes from the log for a moment
+    // Skip a trial write that is certain to fail, because it would briefly take the last free space
+    // from the log.
     let free = rustix::fs::statvfs(cib_dir).map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize));
     if free.is_ok_and(|free| free < u64::try_from(text.len()).unwrap_or(u64::MAX)) {
         return false;
     }
     let trial = cib_dir.join("cib.xml.trial");
     let is_written = std::fs::write(&trial, text).is_ok();
-    // what cannot be removed is overwritten by the next trial
+    // If removal fails, the next trial overwrites the file.
     let _removed = std::fs::remove_file(&trial);
     is_written
 }
 
-/// Gives a file that is about to be replaced another name under which it stays.
+/// Creates the hard link `name` to `file`, replacing any existing file of that name.
 fn second_name(file: &Path, name: &Path) -> std::io::Result<()> {
     match std::fs::remove_file(name) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error),

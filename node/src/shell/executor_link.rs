@@ -1,4 +1,5 @@
-//! The link to this node's executor: one stream of commands, one of reports, dialled again for ever.
+//! The connection to the local executor, with one stream for commands and one for reports. It
+//! reconnects indefinitely.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,25 +11,26 @@ use model::{ExecutorCommand, ExecutorReport};
 use wire::client::MESSAGE_MAX;
 use wire::hands::hands_client::HandsClient;
 
-/// Commands that may wait: a join, and the starts of 1,000 resources several times over.
+/// The capacity of the command queue, enough to start 1,000 resources several times over.
 const COMMANDS_MAX: usize = 16_384;
 
-/// Between two attempts to reach an executor that is away: it is restarted within milliseconds.
+/// The interval between connection attempts. It is short because the executor restarts within
+/// milliseconds.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// What the loop hears.
+/// An event from the executor connection.
 #[allow(clippy::large_enum_variant, reason = "reports are most of them")]
 #[derive(Debug)]
 pub(crate) enum ExecutorInput {
-    /// The link is up (again); commands sent before may be lost.
+    /// The connection is established or restored. Earlier commands may have been lost.
     Up,
-    /// The link broke.
+    /// The connection broke.
     Down,
-    /// The executor said something.
+    /// A report from the executor.
     Said(ExecutorReport),
 }
 
-/// Removes the authority that executors have stored. A new log counts its terms from the beginning.
+/// Deletes the executor's stored authority, because a new replicated log restarts its term numbers.
 pub(crate) fn forget_authority(socket: &std::path::Path) {
     let file = socket.with_file_name(lrmd::AUTHORITY_FILE);
     if let Err(error) = std::fs::remove_file(&file)
@@ -38,7 +40,8 @@ pub(crate) fn forget_authority(socket: &std::path::Path) {
     }
 }
 
-/// Keeps the link up for as long as the loop lives, from the moment when there may be one.
+/// Spawns a task that keeps the executor connected once `may_link` resolves, and returns the
+/// command queue.
 pub(crate) fn link(
     socket: PathBuf,
     inbox: mpsc::Sender<ExecutorInput>,
@@ -46,7 +49,7 @@ pub(crate) fn link(
 ) -> mpsc::Sender<ExecutorCommand> {
     let (sender, mut commands) = mpsc::channel(COMMANDS_MAX);
     tokio::spawn(async move {
-        // told, or dropped: either way nothing is to be waited for any more
+        // A dropped sender also means that connecting is allowed.
         let _told = may_link.await;
         while once(&socket, &inbox, &mut commands).await {
             tokio::time::sleep(PAUSE).await;
@@ -55,7 +58,8 @@ pub(crate) fn link(
     sender
 }
 
-/// Dials once and carries both directions until the link breaks. False when the loop has ended.
+/// Connects once and forwards commands and reports until the connection breaks. Returns `false` if
+/// the event loop has ended.
 async fn once(
     socket: &std::path::Path,
     inbox: &mpsc::Sender<ExecutorInput>,
@@ -63,7 +67,7 @@ async fn once(
 ) -> bool {
     let Ok(channel) = wire::client::connect(socket).await else { return !inbox.is_closed() };
     let mut client = HandsClient::new(channel).max_decoding_message_size(MESSAGE_MAX);
-    // commands for a link that broke are void: the DC joins anew
+    // Discard the commands for the previous connection, because the DC will join again.
     while commands.try_recv().is_ok() {}
     let (forward, outgoing) = mpsc::channel(64);
     let reports = client.link(ReceiverStream::new(outgoing)).await;

@@ -14,12 +14,12 @@ use stonithd::runner::{self, Inherited, Run};
 
 use crate::core::Input;
 
-/// Starts agents and tells how they end.
+/// Starts fence agents and reports their results.
 pub(super) struct FenceAgents {
     paths: Paths,
     ended: mpsc::UnboundedSender<Input>,
     inputs: mpsc::UnboundedReceiver<Input>,
-    /// By which those that run can be ended.
+    /// The stop signal of each running agent, by run number.
     running: BTreeMap<u64, oneshot::Sender<()>>,
 }
 
@@ -41,7 +41,7 @@ impl FenceAgents {
         agents
     }
 
-    /// Returns what an agent said next.
+    /// Waits for the next result from a fence agent.
     pub(super) async fn next(&mut self) -> Option<Input> {
         let input = self.inputs.recv().await;
         if let Some(Input::FenceAgentEnded { run, .. }) = &input {
@@ -54,14 +54,14 @@ impl FenceAgents {
         let ended = self.ended.clone();
         tokio::spawn(async move {
             let traits = agent::describe(&agent).await;
-            // the loop may have ended meanwhile
+            // The event loop may have ended.
             let _told = ended.send(Input::FenceAgentDescribed { agent, traits });
         });
     }
 
     pub(super) fn stop(&mut self, run: u64) {
         if let Some(stop) = self.running.remove(&run) {
-            // it may have ended meanwhile
+            // The agent may already have exited.
             let _told = stop.send(());
         }
     }

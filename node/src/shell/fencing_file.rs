@@ -10,7 +10,7 @@ use crate::core::NodeCore;
 
 use super::disk::Paper;
 
-/// The file, and the revision of the history that it has.
+/// The path of the fencing history file and the revision last written to it.
 #[derive(Debug)]
 pub(super) struct FencingFile {
     path: PathBuf,
@@ -18,7 +18,8 @@ pub(super) struct FencingFile {
 }
 
 impl FencingFile {
-    /// Gives the stored history to the core. A damaged file costs only the history.
+    /// Loads the stored history into `core`. If the file is corrupt, logs a warning and starts with
+    /// an empty history.
     pub(super) fn open(events_dir: &Path, core: &mut NodeCore) -> Self {
         let path = events_dir.join("fencings.json");
         match std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)) {
@@ -31,7 +32,7 @@ impl FencingFile {
         Self { path, revision: core.fencer().archive_revision() }
     }
 
-    /// Returns the new content for the writer's thread if the history has changed since the last call.
+    /// Returns a write request if the history has changed since the last call.
     pub(super) fn update(&mut self, fencer: &Fencer) -> Option<Paper> {
         let revision = fencer.archive_revision();
         (std::mem::replace(&mut self.revision, revision) != revision)
@@ -39,7 +40,7 @@ impl FencingFile {
     }
 }
 
-/// Replaces the file.
+/// Writes the fencing history to `path`, replacing the file.
 pub(super) fn write(path: &Path, archive: &Archive) {
     let bytes = serde_json::to_vec(archive).map_err(io::Error::from);
     if let Err(error) = bytes.and_then(|bytes| files::replace(path, &bytes, Keeping::SECRET)) {

@@ -1,4 +1,5 @@
-//! Keeps the permissions of saved decisions and logs in step with the property `enable-acl`.
+//! Keeps the permissions of saved scheduler inputs and logs consistent with the `enable-acl`
+//! property.
 
 use std::sync::Arc;
 
@@ -27,7 +28,8 @@ pub(super) fn start(
     async move {
         while documents.changed().await.is_ok() {
             let document = Arc::clone(&documents.borrow_and_update());
-            // While the log is replayed, an old configuration without access lists must not open the files.
+            // While the log is replayed, an old configuration without ACLs must not loosen the
+            // permissions.
             let must_close =
                 cib::acl::enabled(&document) || (is_closed && Some(age(&document)) < stored_age);
             if must_close != is_closed {

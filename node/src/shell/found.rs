@@ -1,7 +1,7 @@
-//! `cib.xml` as a start finds it: a configuration from before there was a log (Pacemaker's, or one
-//! that somebody has put there), or one that was edited while nothing ran here.
+//! Examines `cib.xml` at startup. It may predate the replicated log (for example, Pacemaker's file)
+//! or have been edited while the node was stopped.
 //!
-//! The first change of the log writes `cib.xml` anew. So what is found is kept beside it first.
+//! The first committed change overwrites `cib.xml`, so such a file is backed up first.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -19,41 +19,40 @@ use crate::core::take_over::{self, configure_the_same, is_unconfigured};
 use super::showing::Shown;
 use super::tools::ToolInput;
 
-/// The number under which this node itself asks; no tool has it.
+/// The reserved tool ID for the daemon's own requests.
 const OWN_QUESTION: ToolId = ToolId(u64::MAX);
 
-/// Between two attempts while nobody can decide yet.
+/// The interval between attempts while there is no DC.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Former configurations that Pacemaker keeps at most.
+/// The maximum number of `cib-N.raw` backups that Pacemaker keeps.
 const FORMER_MAX: u64 = 100;
 
-/// What was found, and what people should know of it.
+/// The result of examining `cib.xml` at startup.
 #[derive(Debug, Default)]
 pub(super) struct Found {
-    /// A configuration that the cluster may take over.
+    /// A configuration that the cluster may import.
     pub(super) offer: Option<Offer>,
-    /// What to say, in the log and in the status.
+    /// The warnings for the log and the status output.
     pub(super) remarks: Vec<String>,
 }
 
-/// A configuration from before there was a log.
+/// A configuration that predates the replicated log and may be imported.
 #[derive(Clone, Debug)]
 pub(super) struct Offer {
     document: Element,
-    /// Where it was, and where it is kept.
+    /// The name of the file that was read.
     name: String,
     kept: PathBuf,
 }
 
 impl Offer {
-    /// Returns its version.
     pub(super) fn version(&self) -> Version {
         Version::of(&self.document)
     }
 }
 
-/// Looks at `cib.xml`, and keeps what would be lost.
+/// Examines `cib.xml` and backs it up if its content would otherwise be lost.
 pub(super) fn look(cib_dir: &Path, has_log: bool) -> Found {
     let file = cib_dir.join("cib.xml");
     let text = match std::fs::read(&file) {
@@ -67,9 +66,11 @@ pub(super) fn look(cib_dir: &Path, has_log: bool) -> Found {
     if has_log { edited(cib_dir, &text) } else { former(cib_dir, text) }
 }
 
-/// A log is there, and counts. Its daemon signs what it writes, so an edited file is noticed.
+/// Detects a manually edited `cib.xml` by its signature and backs it up. The existing replicated
+/// log takes precedence.
 fn edited(cib_dir: &Path, text: &[u8]) -> Found {
-    // a crash may have left the former file with the new one's signature: its own is beside its copy
+    // A crash can leave the old file with the new signature, so also accept the signature of the
+    // latest backup.
     let copy = copies(cib_dir).next().map(|name| format!("{name}.sig"));
     let signatures = ["cib.xml.sig".to_owned()].into_iter().chain(copy);
     let signatures: Vec<String> =
@@ -93,13 +94,13 @@ fn edited(cib_dir: &Path, text: &[u8]) -> Found {
     Found { offer: None, remarks: vec![remark] }
 }
 
-/// There is no log: what is there was Pacemaker's, or somebody's wish.
+/// Reads a `cib.xml` on a node without a replicated log, as a candidate for import.
 fn former(cib_dir: &Path, text: Vec<u8>) -> Found {
     let mut remarks = Vec::new();
     let mut found = ("cib.xml".to_owned(), text);
     let mut document = read(&found.1);
     if let Err(why) = &document {
-        // Pacemaker goes back to the latest copy that can be read, too
+        // Fall back to the latest readable backup, as Pacemaker does.
         let copy = copies(cib_dir).find_map(|name| {
             let text = std::fs::read(cib_dir.join(&name)).ok()?;
             let document = read(&text).ok()?;
@@ -147,14 +148,14 @@ fn read(text: &[u8]) -> Result<Element, String> {
     }
 }
 
-/// Returns the names of Pacemaker's copies, the latest first: `cib.last` has the next number.
+/// Returns the names of the `cib-N.raw` backups, newest first. `cib.last` holds the next number.
 fn copies(cib_dir: &Path) -> impl Iterator<Item = String> {
     let next = std::fs::read_to_string(cib_dir.join("cib.last"));
     let next: u64 = next.ok().and_then(|text| text.trim().parse().ok()).unwrap_or(0);
     (1..=FORMER_MAX).map(move |back| format!("cib-{}.raw", (next + FORMER_MAX - back) % FORMER_MAX))
 }
 
-/// Keeps a text under a name that nothing else gets.
+/// Saves `text` as `cib-<why>-<time>.xml` and returns the path.
 fn keep(cib_dir: &Path, why: &str, text: &[u8]) -> io::Result<PathBuf> {
     let time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
     let path = cib_dir.join(format!("cib-{why}-{time}.xml"));
@@ -162,7 +163,7 @@ fn keep(cib_dir: &Path, why: &str, text: &[u8]) -> io::Result<PathBuf> {
     Ok(path)
 }
 
-/// Offers a configuration to the DC until it is taken or refused, and says what became of it.
+/// Offers a configuration to the DC until it is accepted or rejected, and reports the result.
 pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: &Shown) {
     let change = Change {
         action: take_over::ACTION.to_owned(),
@@ -172,7 +173,8 @@ pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: 
     };
     let outcome = loop {
         let Some(outcome) = decided(change.clone(), tools).await else { return };
-        // what the DC knows of is on its way here, or comes to nothing
+        // The DC's configuration has not reached this node yet and may never be committed, so
+        // retry.
         let is_late = outcome.code == ExitCode::Old && is_unconfigured(&shown.document.borrow());
         if !is_late {
             break outcome;
@@ -180,7 +182,8 @@ pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: 
         tokio::time::sleep(PAUSE).await;
     };
     let (name, version, kept) = (&offer.name, offer.version(), offer.kept.display());
-    // nodes that were stopped in order have the same, and it is taken over from one of them
+    // Gracefully stopped nodes have the same configuration, so another node's copy may have been
+    // imported.
     let is_used = configure_the_same(&shown.document.borrow(), &offer.document);
     if outcome.code == ExitCode::Ok || is_used {
         tracing::info!(
@@ -193,11 +196,12 @@ pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: 
         "{name} (version {version}) of this node is not used: {}; it is kept as {kept}",
         outcome.message
     );
-    // the loop is gone only when this process ends
+    // Sending fails only when the process is exiting.
     let _told = tools.send(ToolInput::Remark(remark)).await;
 }
 
-/// Asks for a change until somebody has decided about it; none when this process ends first.
+/// Submits a change and retries until it has a final outcome. Returns `None` if the daemon exits
+/// first.
 pub(super) async fn decided(change: Change, tools: &mpsc::Sender<ToolInput>) -> Option<Outcome> {
     loop {
         let (reply, answer) = oneshot::channel();
@@ -290,7 +294,7 @@ mod tests {
         let signature = cib::digest::v1(&document);
         let written = directory(&[("cib.xml", &document.to_xml()), ("cib.xml.sig", &signature)]);
         assert!(look(written.path(), true).remarks.is_empty());
-        // the new signature was written, and then the power failed
+        // Simulate a power loss right after the new signature was written.
         std::fs::rename(written.path().join("cib.xml.sig"), written.path().join("cib-0.raw.sig"))
             .unwrap();
         std::fs::write(written.path().join("cib.xml.sig"), "another").unwrap();

@@ -1,4 +1,5 @@
-//! Users and groups of `pcs cluster uidgid`: an access list on the tools' socket.
+//! Grants the users and groups of `pcs cluster uidgid` access to the tools' socket with a POSIX
+//! ACL.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -6,17 +7,17 @@ use std::path::Path;
 
 use nix::unistd::{Group, User};
 
-/// Who is let in beside root and `haclient`: `(is a group, number)`.
+/// The users and groups with access besides root and `haclient`, as `(is_group, id)`.
 pub(super) type Guests = BTreeSet<(bool, u32)>;
 
-/// The extended attribute with a file's access list.
+/// The extended attribute that holds a file's POSIX ACL.
 const ATTRIBUTE: &str = "system.posix_acl_access";
-/// Its form.
+/// The version of the ACL's binary format.
 const VERSION: u32 = 2;
-/// Entries without a number carry this one.
+/// The ID for ACL entries that name no user or group.
 const NOBODY: u32 = u32::MAX;
 
-// Kinds of entries, in the order the kernel wants them.
+// These are the ACL entry tags, in the order that the kernel requires.
 const OWNER: u16 = 0x01;
 const USER: u16 = 0x02;
 const OWNING_GROUP: u16 = 0x04;
@@ -24,10 +25,10 @@ const GROUP: u16 = 0x08;
 const MASK: u16 = 0x10;
 const OTHER: u16 = 0x20;
 
-/// To connect to a socket is to write to it.
+/// The permission bits `rw-`. Connecting to a socket requires write permission.
 const READ_WRITE: u16 = 6;
 
-/// Reads the files; a name that this host does not know admits nobody.
+/// Reads the uidgid files in `directory`. Unknown user and group names are skipped with a warning.
 pub(super) fn read(directory: &Path) -> Guests {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
     let mut guests = Guests::new();
@@ -54,7 +55,7 @@ pub(super) fn read(directory: &Path) -> Guests {
     guests
 }
 
-/// Writes the access list; `group` says whether the owning group is let in.
+/// Sets the socket's ACL. If `group` is `true`, the owning group gets access too.
 pub(super) fn admit(socket: &Path, guests: &Guests, group: bool) -> io::Result<()> {
     let flags = rustix::fs::XattrFlags::empty();
     rustix::fs::setxattr(socket, ATTRIBUTE, &list(guests, group), flags).map_err(io::Error::from)
@@ -107,7 +108,7 @@ mod tests {
                 let length = rustix::fs::getxattr(&socket, ATTRIBUTE, &mut shown).unwrap();
                 assert_eq!(shown[..length], list(&guests, true));
             }
-            // a file system without access lists, or a user namespace that maps no such number
+            // The file system has no ACLs, or the user namespace does not map the ID.
             Err(error) => assert!(
                 matches!(error.kind(), io::ErrorKind::Unsupported | io::ErrorKind::InvalidInput),
                 "{error}"

@@ -1,5 +1,4 @@
-//! The heartbeat thread as the loop sees it: what it says comes in as inputs, what the loop knows
-//! goes out.
+//! The event loop's interface to the heartbeat thread.
 
 use std::time::Duration;
 
@@ -13,33 +12,35 @@ use model::group::GroupStatus;
 use model::{NodeId, NodeName, View};
 use tokio::sync::mpsc;
 
-/// The others learn of an orderly leave within half a second, or not at all.
+/// The time to wait for peers to acknowledge a graceful leave. They do so within half a second or
+/// not at all.
 const LEAVE_PATIENCE: Duration = Duration::from_secs(1);
 
-/// The thread publishes its first status as soon as it runs.
+/// The polling interval while waiting for the heartbeat thread's first status.
 const FIRST_STATUS_PAUSE: Duration = Duration::from_millis(2);
 const FIRST_STATUS_TRIES: u32 = 1000;
 
-/// What the loop hears of the group.
+/// A membership event from the heartbeat thread.
 #[derive(Debug)]
 pub(super) enum GroupInput {
-    /// Another view holds.
+    /// A new membership view was installed.
     View(View),
-    /// A member's node daemon started again in time; nothing of its resources changed.
+    /// A member's daemon restarted before the member was declared lost. Its resources are
+    /// unaffected.
     Restarted(NodeId),
-    /// This node must not judge its peers for `ms` milliseconds.
+    /// This node must not act against missing peers for `ms` milliseconds.
     Listen { ms: u64 },
-    /// Something an operator should read.
+    /// A one-time warning for the operator.
     Said { text: String },
-    /// Something an operator should read, which the group's status shows as long as it lasts.
+    /// A warning that the membership status also shows for as long as it applies.
     Warned { text: String },
-    /// Something that whoever watches wants to see.
+    /// An informational event for watchers, such as a link change.
     Happened { kind: &'static str, text: String },
-    /// The others know that this node leaves.
+    /// The peers have been notified that this node is leaving.
     Left,
 }
 
-/// The thread and its inputs.
+/// The handle and event queue of the heartbeat thread.
 #[derive(Debug)]
 pub(super) struct Heartbeats {
     handle: Handle,
@@ -47,10 +48,10 @@ pub(super) struct Heartbeats {
 }
 
 impl Heartbeats {
-    /// Starts the thread.
+    /// Starts the heartbeat thread.
     ///
     /// # Errors
-    /// No link of this node can be used.
+    /// Returns an error if none of this node's links is usable.
     pub(super) async fn start(
         identity: Identity,
         conf: Conf,
@@ -66,11 +67,12 @@ impl Heartbeats {
                 names.extend(members.map(|member| (member.id, member.name.to_string())));
             }
             let name = |id: &NodeId| names.get(id).cloned().unwrap_or_else(|| format!("node {id}"));
-            // the loop has ended: nobody needs to know any more
+            // Sending fails only after the event loop has ended.
             let _heard = sender.send(input(notice, &name));
         };
         let handle = heartbeat::spawn(Config { identity, conf, key, host_name }, tell)?;
-        // the token follows from whether the thread got real-time scheduling, which it finds out first
+        // Wait for the token timeout, which depends on whether the thread obtains real-time
+        // scheduling.
         for _ in 0..FIRST_STATUS_TRIES {
             if handle.token_ms() > 0 {
                 break;
@@ -80,17 +82,17 @@ impl Heartbeats {
         Ok(Self { handle, inputs })
     }
 
-    /// Returns the next thing the thread says; none when it has ended.
+    /// Waits for the next event. Returns `None` if the thread has exited.
     pub(super) async fn next(&mut self) -> Option<GroupInput> {
         self.inputs.recv().await
     }
 
-    /// Says that the loop goes round: heartbeats without a node daemon behind them would be a lie.
+    /// Signals that the event loop is running. Heartbeats must stop if the daemon hangs.
     pub(super) fn alive(&self) {
         self.handle.alive();
     }
 
-    /// Leaves in order.
+    /// Leaves the membership gracefully and waits briefly for confirmation.
     pub(super) async fn leave(&mut self) {
         self.handle.leave();
         let until_left = async {
@@ -105,48 +107,48 @@ impl Heartbeats {
         }
     }
 
-    /// Takes a changed corosync.conf and the addresses that were found for its names. Returns where every
-    /// node is now.
+    /// Applies a changed corosync.conf with its resolved addresses. Returns the current addresses
+    /// of all nodes.
     pub(super) fn reload(&self, conf: Conf, found: (Addresses, Vec<LinkError>)) -> Addresses {
         self.handle.reload(conf, found, None)
     }
 
-    /// Returns what tools may know of the group.
+    /// Returns the membership status for tools.
     pub(super) fn snapshot(&self) -> GroupStatus {
         self.handle.snapshot()
     }
 
-    /// Returns how long the members of the view that holds have been silent.
+    /// Returns the time since heartbeats last arrived from the current members.
     pub(super) fn silence(&self) -> Option<Silence> {
         self.handle.silence()
     }
 
-    /// Returns the silence in milliseconds after which a peer counts as lost now.
+    /// Returns the current token timeout.
     pub(super) fn token_ms(&self) -> u64 {
         self.handle.token_ms().max(1)
     }
 
-    /// Returns a node's addresses, those of live links first.
+    /// Returns a node's addresses, with those on working links first.
     pub(super) fn addresses(&self, node: NodeId) -> Vec<std::net::SocketAddr> {
         self.handle.addresses(node)
     }
 
-    /// The log says that there is nobody to wait for.
+    /// Marks `wait_for_all` as satisfied.
     pub(super) fn wait_for_all_satisfied(&self) {
         self.handle.wait_for_all_satisfied();
     }
 
-    /// The configuration lets a side without quorum keep its resources, or does so no more.
+    /// Sets whether a partition without quorum keeps its resources running.
     pub(super) fn serves_without_quorum(&self, serves: bool) {
         self.handle.serves_without_quorum(serves);
     }
 
-    /// The log passes the tie breaker of a pair to this node, or takes it back.
+    /// Sets whether this node holds the tie breaker of a two-node cluster.
     pub(super) fn holds_tie_breaker(&self, holds: bool) {
         self.handle.holds_tie_breaker(holds);
     }
 
-    /// An operator says how many votes are expected.
+    /// Sets the number of expected votes.
     pub(super) fn expected_votes(&self, votes: u32) {
         self.handle.expected_votes(votes);
     }

@@ -1,4 +1,4 @@
-//! What the node daemon tells beside the document, and what it logs.
+//! Builds the live status that the daemon serves in addition to the CIB, and logs journal entries.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ use crate::core::message;
 use super::run::Daemon;
 use super::troubles;
 
-/// Makes the whole picture.
+/// Collects the daemon's live status.
 pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
     let mut told = troubles::of_this_side(daemon);
     told.extend(troubles::all(daemon));
@@ -67,7 +67,8 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
             generation: leadership.generation.0,
             voters: consensus.voters().into_iter().map(name).collect(),
             obstacle: consensus.obstacle().map(|obstacle| match core.fencer().targets().next() {
-                // the survivor of a pair ignores the log of its target
+                // The survivor of a two-node cluster ignores the raft messages of its fencing
+                // target.
                 Some(target) if obstacle == Obstacle::NoLeader && consensus.voters().len() == 2 => {
                     format!("there is no DC until the fencing of {} has ended", target.name)
                 }
@@ -75,7 +76,7 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
             }),
         },
         busy: !core.controller().is_idle(),
-        // to a node that was removed all others look lost, and nothing there waits for them
+        // On a removed node all other nodes appear lost, but it is not really waiting for them.
         waiting: if membership.quorum.removed { Vec::new() } else { core.waiting(now) },
         warnings,
         noted: times(true),
@@ -88,7 +89,7 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
     }
 }
 
-/// Returns a fencing as the displays show it.
+/// Converts a fencing record for status output.
 fn fencing(record: &stonithd::core::Record) -> Fencing {
     let (outcome, reason) = match &record.state {
         State::Pending => (Outcome::Pending, String::new()),
@@ -148,7 +149,7 @@ fn in_words(
             };
             let (names, count) = (names(missing), missing.len());
             if count == *voters {
-                // it was away while they went on
+                // This node is not a voter, because the others continued while it was offline.
                 return format!(
                     "the newest configuration is missing, only {names} can have it; {advice}"
                 );
@@ -167,7 +168,7 @@ fn in_words(
     }
 }
 
-/// Returns the node a tool means by a name, a number, or nothing (its own).
+/// Resolves a node name or ID. An empty string means the local node.
 pub(super) fn resolve(core: &NodeCore, text: &str) -> Option<NodeId> {
     let settings = core.settings();
     if text.is_empty() {
@@ -180,7 +181,7 @@ pub(super) fn resolve(core: &NodeCore, text: &str) -> Option<NodeId> {
     })
 }
 
-/// Returns (node, name, value) of the attributes a query means.
+/// Returns `(node, name, value)` for each attribute that matches the filters.
 pub(super) fn attributes(
     core: &NodeCore,
     node: Option<&str>,
@@ -209,8 +210,7 @@ pub(super) fn attributes(
         .collect())
 }
 
-/// Takes from a scheduler's report what the controller keeps of it: how bad the input is, and the
-/// messages that the log should have.
+/// Extracts the highest severity and the error and warning messages from a scheduler report.
 pub(super) fn remarks(report: &serde_json::Value) -> (Severity, BTreeSet<String>) {
     let messages =
         || report.get("messages").and_then(serde_json::Value::as_array).into_iter().flatten();
@@ -229,7 +229,7 @@ pub(super) fn remarks(report: &serde_json::Value) -> (Severity, BTreeSet<String>
     (severity, errors.into_iter().chain(warnings).collect())
 }
 
-/// Writes a line of the journal to the log, with resource and node as fields.
+/// Logs a journal entry with its resource and node as structured fields.
 pub(super) fn log(entry: &JournalEntry) {
     let text = entry.what.to_string();
     let value = serde_json::to_value(&entry.what).unwrap_or_default();

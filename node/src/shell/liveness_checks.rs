@@ -1,4 +1,4 @@
-//! Pings and restarts of the executor, and the test of this node's own port.
+//! Pings and restarts the executor, and tests this node's own peer port.
 
 use std::io;
 use std::net::SocketAddr;
@@ -19,7 +19,7 @@ use crate::core::Input;
 /// The time limit of one check, which keeps the number of open checks small.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Runs the checks that the core asks for, beside the loop.
+/// Runs the liveness checks that the core requests as background tasks.
 pub(super) struct LivenessChecks {
     executor_socket: PathBuf,
     own_addresses: Vec<SocketAddr>,
@@ -40,7 +40,8 @@ impl LivenessChecks {
         }
     }
 
-    /// Sends a request that the executor's loop must answer, and that executors of all versions know.
+    /// Pings the executor with a request that goes through its event loop and that all versions
+    /// respond to.
     pub(super) fn ping_executor(&mut self) {
         let socket = self.executor_socket.clone();
         let ping = async move {
@@ -57,7 +58,7 @@ impl LivenessChecks {
     pub(super) fn restart_executor(&mut self) {
         let socket = self.executor_socket.clone();
         self.running.spawn(async move {
-            // without a listener the executor has already ended
+            // If nothing is listening, the executor has already exited.
             timeout(CHECK_TIMEOUT, kill_listener(&socket)).await.ok()?.ok()?;
             let text = "this node's executor (lrmd) did not respond, and was killed to restart it";
             Some(Input::Happened(text.to_owned()))
@@ -78,10 +79,11 @@ impl LivenessChecks {
     }
 }
 
-/// Kills the process that listens on a socket. The kernel names it even if it accepts no connection.
+/// Kills the process that listens on `socket`. The kernel reports its PID even if it does not
+/// accept the connection.
 async fn kill_listener(socket: &Path) -> io::Result<()> {
     let pid = UnixStream::connect(socket).await?.peer_cred()?.pid();
-    // a process of another namespace has the id 0, which would mean our own process group
+    // A process in another PID namespace is reported as 0, which would kill our own process group.
     let pid = pid.filter(|pid| *pid > 1).ok_or(io::ErrorKind::NotFound)?;
     Ok(kill(Pid::from_raw(pid), Signal::SIGKILL)?)
 }

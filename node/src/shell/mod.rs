@@ -1,5 +1,7 @@
-//! The node daemon's process: what the core wants done, done. One loop, one core; everything that may
-//! wait (disks, peers, the executor, the scheduler, tools) waits elsewhere and comes back as an input.
+//! The node daemon's I/O layer, which executes the core's outputs.
+//!
+//! One event loop drives the core. Everything that can block (disks, peers, the executor, the
+//! scheduler, tools) runs elsewhere and returns its result as an input.
 
 mod absent;
 mod alerts;

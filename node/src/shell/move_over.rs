@@ -1,4 +1,4 @@
-//! The first start after Pacemaker has run on this node.
+//! Handles the first start after a migration from Pacemaker.
 
 use std::fs;
 use std::io;
@@ -12,20 +12,22 @@ use model::{BootId, NodeId};
 
 use super::disk::DECISIONS;
 
-/// The file that stores the mark of the last `cib.xml` for which the log was set aside.
+/// The file that records the last migration mark for which the old log was moved aside.
 const HANDLED: &str = "moved-over";
 
-/// Reads `cib.xml` if it has the mark of a move.
+/// Reads `cib.xml` if it has a migration mark.
 pub(super) fn marked_file(cib_dir: &Path) -> Option<(Element, Mark)> {
     let text = cib::decode(fs::read(cib_dir.join("cib.xml")).ok()?).ok()?;
-    // Nearly every start ends here, without parsing a large file.
+    // Search the text first, so that a normal start does not parse a large file.
     let document = text.contains(move_over::MARK).then(|| cib::parse(&text).ok())??;
     Mark::of(&document).map(|mark| (document, mark))
 }
 
-/// Moves away the log of an earlier time with Systole, which would hide what was changed under Pacemaker.
+/// Moves aside the replicated log from an earlier use of Systole, which would override the changes
+/// made under Pacemaker.
 ///
-/// This happens once for each mark, so a daemon that restarts before `cib.xml` is written keeps its new log.
+/// This happens once per migration mark, so a daemon that restarts before `cib.xml` is written
+/// keeps its new log.
 pub(super) fn set_log_aside(cib_dir: &Path, mark: Mark, now_secs: i64) -> io::Result<()> {
     let (handled, mark) = (cib_dir.join(HANDLED), mark.to_string());
     if fs::read_to_string(&handled).is_ok_and(|last| last == mark) {
@@ -50,7 +52,8 @@ pub(super) fn set_log_aside(cib_dir: &Path, mark: Mark, now_secs: i64) -> io::Re
 )]
 pub(super) struct Rebooted;
 
-/// Returns the attributes that were saved for this node, if its resources have been left running.
+/// Returns the attributes saved for this node during the migration, if its resources were left
+/// running.
 pub(super) fn attributes(
     (document, mark): &(Element, Mark),
     (node, boot): (NodeId, BootId),
@@ -73,13 +76,13 @@ pub(super) fn attributes(
         value: Some(value),
         dampening_ms: 0,
         private: false,
-        // older than anything that an agent writes
+        // This stamp is older than any value that an agent writes.
         stamp: Stamp { time: 1, author: node.0 },
     };
     Ok(own.flat_map(|saved| saved.attributes).map(change).collect())
 }
 
-/// Returns when the first process of this host or container began, in seconds since 1970.
+/// Returns the start time of PID 1 on this host or container, in seconds since the Unix epoch.
 pub(super) fn booted_secs() -> Option<i64> {
     let stat = fs::read_to_string("/proc/stat").ok()?;
     let kernel: i64 = stat.lines().find_map(|line| line.strip_prefix("btime "))?.parse().ok()?;

@@ -1,9 +1,8 @@
-//! Links to the other node daemons: gRPC over mTLS, one stream a direction, each in order.
+//! Connections to the other node daemons: gRPC over mTLS, with one ordered stream per direction.
 //!
-//! A message for a peer that cannot be reached is dropped, and the loop is told when a link comes
-//! up again: raft repeats what matters to it, and the DC tells a peer everything anew. A connection
-//! carries only messages that were sent after the loop learned of it, so no message overtakes the
-//! repetition of a lost one.
+//! Messages for an unreachable peer are dropped. The event loop is notified of each reconnection,
+//! after which raft and the DC resend what is needed. A connection carries only messages sent after
+//! that notification, so no message overtakes the resent copy of a lost one.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -26,62 +25,63 @@ use wire::peer::{Bye, Hello, Message, message};
 
 use super::trust::Trust;
 
-/// Messages that may wait for one peer. A start of 1,000 resources is about as many; a peer that
-/// takes none for so long is stuck, and its link is begun anew.
+/// The maximum number of queued messages per peer, roughly the number needed to start 1,000
+/// resources. If the queue overflows, the peer is considered stuck and the connection is reset.
 const OUTBOX_MAX: usize = 8192;
 
-/// While much is said to a peer, what it need not know at once goes out this often, all together: each time wakes
-/// several threads on both hosts, which costs more than a message itself.
+/// The interval at which non-urgent messages are sent in batches. Each send wakes several threads
+/// on both hosts, which costs more than a message does.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// How long dialling may take before another address is tried.
+/// The connection timeout, after which the next address is tried.
 const DIAL_TIMEOUT: Duration = Duration::from_millis(700);
 
-/// Who has not said who it is by then is nobody's peer: a port scan, or a connection half of which is lost.
+/// The TLS handshake timeout, which ends port scans and half-open connections.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 
-/// Between two attempts to dial. A peer's node daemon that restarts listens again within 100 ms.
+/// The interval between connection attempts. A restarting peer listens again within 100 ms.
 const DIAL_PAUSE: Duration = Duration::from_millis(60);
 
-/// HTTP/2 pings notice a half-dead connection; the heartbeats notice a dead peer long before.
+/// The interval of HTTP/2 pings, which detect a half-dead connection. Heartbeats detect a dead peer
+/// much sooner.
 const PING_EVERY: Duration = Duration::from_secs(2);
 
-/// The last words of a node daemon that leaves are short; a peer that has not read them by then is gone.
+/// The time that an exiting daemon waits for peers to read its last messages.
 const FAREWELL: Duration = Duration::from_millis(300);
 
-/// What the loop hears from here.
+/// An event from the peer connections.
 #[allow(clippy::large_enum_variant, reason = "messages are most of them")]
 #[derive(Debug)]
 pub(crate) enum PeerInput {
-    /// Our link to a peer is up; what was sent before may be lost.
+    /// The outgoing connection to a peer is established. Earlier messages may have been lost.
     Up(NodeId, Connection),
-    /// Our link to a peer broke.
+    /// The outgoing connection to a peer broke.
     Down(NodeId),
-    /// A peer said something.
+    /// A message from a peer.
     Said { from: NodeId, incarnation: Incarnation, message: message::Kind },
 }
 
-/// The number of an outgoing connection to one peer. The default value is that of no connection.
+/// The sequence number of an outgoing connection to one peer. The default value means no
+/// connection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Connection(u64);
 
-/// Messages that travel together, with the connection that they were written for.
+/// A batch of messages and the connection that they are intended for.
 #[derive(Debug)]
 struct Batch {
     connection: Connection,
     messages: Vec<Message>,
 }
 
-/// A peer as the configuration names it.
+/// A peer's ID and addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PeerAddress {
-    /// Its number.
     pub(crate) id: NodeId,
-    /// Where it listens, best link first.
+    /// The peer's listening addresses, preferred link first.
     pub(crate) addresses: Vec<SocketAddr>,
 }
 
-/// All links of this node daemon.
+/// The connections to all peers.
 #[derive(Debug)]
 pub(crate) struct Peers {
     me: Hello,
@@ -93,22 +93,22 @@ pub(crate) struct Peers {
 #[derive(Debug)]
 struct Outbox {
     queue: mpsc::Sender<Batch>,
-    /// The newest connection that the loop knows of.
+    /// The newest connection that the event loop has acknowledged.
     connection: Connection,
-    /// How many messages are in the queue.
+    /// The number of messages in `queue`.
     queued: Arc<AtomicUsize>,
     held: Held,
-    /// The addresses to dial, and a counter that begins the link anew when it grows.
+    /// The peer's addresses, and a counter whose increment forces a reconnection.
     dial: watch::Sender<(Vec<SocketAddr>, u64)>,
     task: tokio::task::JoinHandle<()>,
     is_up: Arc<AtomicBool>,
 }
 
 impl Outbox {
-    /// Puts messages into the queue; false when it is full.
+    /// Queues messages. Returns `false` if the queue is full.
     fn put(&self, messages: Vec<Message>) -> bool {
         let count = messages.len();
-        // a snapshot that finds the queue empty goes through, whatever else goes with it
+        // An empty queue accepts a batch of any size, so that a snapshot always gets through.
         let before = self.queued.fetch_add(count, Ordering::Relaxed);
         let has_room = before == 0 || before + count <= OUTBOX_MAX;
         let batch = Batch { connection: self.connection, messages };
@@ -120,13 +120,13 @@ impl Outbox {
     }
 }
 
-/// Messages for one peer that are not on their way yet.
+/// The messages for one peer that are buffered for the next batch.
 #[derive(Debug)]
 struct Held {
     messages: Vec<Message>,
-    /// One of them must go at once, and the others before it with it.
+    /// `true` if an urgent message is buffered, so that the whole batch must be sent immediately.
     is_urgent: bool,
-    /// When some went out last.
+    /// The time at which the last batch was sent.
     went: Instant,
 }
 
@@ -140,7 +140,7 @@ impl Held {
         self.messages.push(Message { kind: Some(kind) });
     }
 
-    /// Returns what is to go now, in its order.
+    /// Returns the buffered messages in order if the batch is due, and an empty list otherwise.
     fn take_due(&mut self, now: Instant) -> Vec<Message> {
         let is_due = self.is_urgent || now.saturating_duration_since(self.went) >= PAUSE;
         if !is_due || self.messages.is_empty() {
@@ -152,7 +152,8 @@ impl Held {
     }
 }
 
-/// Tells whether nobody waits for a message: it only keeps up to date what a peer shows, or what its executor keeps.
+/// Returns `true` if a message may be delayed for batching: status updates, journal messages and
+/// acknowledgements.
 fn may_wait(kind: &message::Kind) -> bool {
     use wire::hands::command::Kind::Acknowledge;
     match kind {
@@ -169,7 +170,7 @@ impl Drop for Outbox {
 }
 
 impl Peers {
-    /// Listens on the given sockets and makes ready to dial.
+    /// Starts serving peers on `listeners`. Outgoing connections start with `configure`.
     pub(crate) fn start(
         me: Hello,
         trust: Arc<Trust>,
@@ -198,7 +199,7 @@ impl Peers {
         Ok(Self { me, trust, inbox, outboxes: BTreeMap::new() })
     }
 
-    /// Takes the peers of a (new) configuration: dials new ones, forgets those that are gone.
+    /// Updates the set of peers, connecting to new ones and dropping removed ones.
     pub(crate) fn configure(&mut self, peers: &[PeerAddress]) {
         self.outboxes.retain(|id, _| peers.iter().any(|p| p.id == *id));
         for peer in peers {
@@ -218,8 +219,8 @@ impl Peers {
         }
     }
 
-    /// Takes the addresses at which the heartbeats have found a peer; its name may have had none, or others,
-    /// when corosync.conf was read.
+    /// Updates a peer's addresses to those that its heartbeats come from. Name resolution may have
+    /// given different ones or none.
     pub(crate) fn found(&self, peer: NodeId, addresses: Vec<SocketAddr>) {
         if let Some(outbox) = self.outboxes.get(&peer).filter(|_| !addresses.is_empty()) {
             outbox.dial.send_if_modified(|(known, _)| {
@@ -253,7 +254,7 @@ impl Peers {
         Outbox { queue, connection, queued, held, dial, task: tokio::spawn(link.run()), is_up }
     }
 
-    /// Starts to use the connection that [`PeerInput::Up`] announced. Earlier messages are dropped.
+    /// Switches to the connection that [`PeerInput::Up`] announced, and drops earlier messages.
     pub(crate) fn connected(&mut self, peer: NodeId, connection: Connection) {
         if let Some(outbox) = self.outboxes.get_mut(&peer) {
             outbox.connection = connection;
@@ -261,14 +262,15 @@ impl Peers {
         }
     }
 
-    /// Has a message sent with the next [`Self::flush`] or soon after it; one for an unknown peer is dropped.
+    /// Buffers a message until the next [`Self::flush`] or shortly after. A message for an unknown
+    /// peer is dropped.
     pub(crate) fn send(&mut self, to: NodeId, kind: message::Kind) {
         if let Some(outbox) = self.outboxes.get_mut(&to) {
             outbox.held.add(kind);
         }
     }
 
-    /// Sends what is due, or drops it where a link is stuck.
+    /// Sends the batches that are due. If a peer's queue is full, drops the batch and reconnects.
     pub(crate) fn flush(&mut self) {
         let now = Instant::now();
         let stuck: Vec<NodeId> = self
@@ -285,12 +287,13 @@ impl Peers {
         }
     }
 
-    /// Tells whether messages reach a peer.
+    /// Returns `true` if the outgoing connection to a peer is up.
     pub(crate) fn is_up(&self, peer: NodeId) -> bool {
         self.outboxes.get(&peer).is_some_and(|outbox| outbox.is_up.load(Ordering::Relaxed))
     }
 
-    /// Begins the link to a peer anew: after its loss, or when its node daemon has restarted.
+    /// Resets the connection to a peer, for example after the peer was lost or its daemon
+    /// restarted.
     pub(crate) fn renew(&self, peer: NodeId) {
         if let Some(outbox) = self.outboxes.get(&peer) {
             outbox.dial.send_modify(|(_, count)| *count += 1);
@@ -299,19 +302,19 @@ impl Peers {
 }
 
 impl Peers {
-    /// Ends all links once what was sent has arrived, or after a short while.
+    /// Closes all connections once the queued messages are delivered or a short timeout expires.
     pub(crate) async fn finish(&mut self) {
         for outbox in self.outboxes.values_mut() {
             outbox.held.is_urgent = true;
         }
         self.flush();
         for outbox in self.outboxes.values_mut() {
-            // nobody sends any more: the link's task sees the end of its queue
+            // Drop the sender so that the connection's task sees the end of its queue.
             outbox.queue = mpsc::channel(1).0;
         }
         let all = async {
             for outbox in self.outboxes.values_mut() {
-                // a link that is not up has nothing to deliver
+                // A connection that is down has nothing to deliver.
                 if outbox.is_up.load(Ordering::Relaxed) && (&mut outbox.task).await.is_err() {
                     tracing::debug!("a link broke while it was ended");
                 }
@@ -323,7 +326,7 @@ impl Peers {
     }
 }
 
-/// One outgoing link: dials for ever, and says when it is up and down.
+/// The task for one outgoing connection. It reconnects indefinitely and reports each state change.
 struct Link {
     is_up: Arc<AtomicBool>,
     peer: NodeId,
@@ -357,7 +360,7 @@ impl Link {
         }
     }
 
-    /// Dials once and, if that works, carries messages until the link breaks.
+    /// Connects once and sends messages until the connection breaks.
     async fn once(&mut self, address: SocketAddr) {
         let endpoint = Endpoint::from_shared(format!("https://{address}"))
             .and_then(|endpoint| endpoint.tls_config(self.trust.client(self.peer)));
@@ -379,7 +382,7 @@ impl Link {
             return;
         };
         let mut client = PeerClient::new(channel).max_encoding_message_size(MESSAGE_MAX);
-        // free the queue before the loop repeats what was lost
+        // Empty the queue before the event loop resends the lost messages.
         while let Ok(batch) = self.messages.try_recv() {
             self.queued.fetch_sub(batch.messages.len(), Ordering::Relaxed);
         }
@@ -408,7 +411,7 @@ impl Link {
                         }
                     }
                     None => {
-                    // the stream's end behind the last message: the peer answers when it has read all
+                    // Close the stream. The peer responds once it has read all messages.
                         drop(forward);
                         if tokio::time::timeout(FAREWELL, &mut call).await.is_err() {
                             call.abort();
@@ -432,7 +435,8 @@ impl Link {
     }
 }
 
-/// A stream of messages that come several at a time. Those are ready one after the other, so they travel together.
+/// A stream that flattens batches of messages. All messages of a batch are ready at once, so they
+/// are transmitted together.
 struct Together {
     incoming: mpsc::Receiver<Vec<Message>>,
     ready: std::vec::IntoIter<Message>,
@@ -460,11 +464,12 @@ impl Stream for Together {
     }
 }
 
-/// The listening side.
+/// The gRPC service for incoming peer connections.
 #[derive(Clone)]
 struct Incoming {
     inbox: mpsc::Sender<PeerInput>,
-    /// The number of the newest link of each node: what still comes from an older one is dropped.
+    /// The sequence number of each node's newest connection. Messages from older connections are
+    /// dropped.
     newest: Arc<Mutex<BTreeMap<u32, u64>>>,
 }
 

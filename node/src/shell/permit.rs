@@ -1,8 +1,8 @@
-//! Who asks on the tools' socket, and whether the access lists let them.
+//! Identifies callers on the tools' socket and checks their ACL permissions.
 //!
-//! The kernel says who is at the other end; what a tool claims counts only from root and
-//! hacluster, who may ask for somebody else (`CIB_user`). Changes of the configuration are judged
-//! by the DC on the document they meet; everything else here.
+//! The caller's identity comes from the kernel. Only root and hacluster may act as another user
+//! (`CIB_user`). The DC checks configuration changes against the CIB they apply to, and this module
+//! checks all other requests.
 
 use std::ffi::CString;
 
@@ -14,19 +14,19 @@ use cib::Element;
 use cib::acl::{self, Permissions};
 use wire::tools::Caller;
 
-/// The user whose files the cluster's are.
+/// The user who owns the cluster's files.
 const OWNER: &str = "hacluster";
 
-/// A user of this host who has connected to the socket for tools.
+/// A local user who has connected to the tools' socket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LocalUser {
     uid: u32,
-    /// The user's name, else the number.
+    /// The user name, or the UID if it has no name.
     name: String,
 }
 
 impl LocalUser {
-    /// Reads who is at the other end of a connection.
+    /// Identifies the user from the connection's peer credentials.
     pub(crate) fn of(extensions: &tonic::Extensions) -> Result<Self, Status> {
         let credentials = extensions.get::<UdsConnectInfo>().and_then(|info| info.peer_cred);
         let Some(credentials) = credentials else {
@@ -40,12 +40,14 @@ impl LocalUser {
         Ok(Self { uid, name: user.map_or_else(|| uid.to_string(), |user| user.name) })
     }
 
-    /// Tells whether it may ask for others: root, the cluster's own user, and whoever runs this.
+    /// Returns `true` if this user may act as other users. That applies to root, hacluster and the
+    /// daemon's own user.
     fn is_trusted(&self) -> bool {
         self.uid == 0 || self.name == OWNER || self.uid == Uid::effective().as_raw()
     }
 
-    /// Returns for whom it asks: itself, unless it may ask for others and does.
+    /// Returns the effective caller: the `claimed` user if this user is trusted, and otherwise this
+    /// user.
     pub(crate) fn caller(&self, claimed: Option<Caller>, document: &Element) -> Caller {
         let claimed = claimed.unwrap_or_default();
         let user = if !self.is_trusted() {
@@ -55,13 +57,13 @@ impl LocalUser {
         } else {
             claimed.user
         };
-        // nobody needs them where there are no lists, and looking them up may take a while
+        // Looking up groups can be slow, so do it only if ACLs are enabled.
         let groups = if acl::enabled(document) { groups_of(&user) } else { Vec::new() };
         Caller { user, client: claimed.client, groups }
     }
 }
 
-/// Returns the names of a user's groups; none for a user whom the system does not know.
+/// Returns the names of a user's groups, or an empty list for an unknown user.
 fn groups_of(user: &str) -> Vec<String> {
     let known = User::from_name(user).ok().flatten();
     let (Some(known), Ok(name)) = (known, CString::new(user)) else { return Vec::new() };
@@ -80,7 +82,8 @@ fn refused(caller: &Caller, what: &str) -> Status {
     ))
 }
 
-/// Returns what of the document a caller may see; none where that is all of it.
+/// Returns the part of the CIB that the caller may read, or `None` if the caller may read all of
+/// it.
 pub(crate) fn readable(caller: &Caller, document: &Element) -> Result<Option<Element>, Status> {
     match permissions(caller, document) {
         Permissions::All => Ok(None),
@@ -91,7 +94,7 @@ pub(crate) fn readable(caller: &Caller, document: &Element) -> Result<Option<Ele
     }
 }
 
-/// Makes sure that a caller may see the status section.
+/// Checks that the caller may read the status section.
 pub(crate) fn may_see_status(caller: &Caller, document: &Element) -> Result<(), Status> {
     let Ok(seen) = readable(caller, document) else {
         return Err(refused(caller, "see the status"));
@@ -100,8 +103,8 @@ pub(crate) fn may_see_status(caller: &Caller, document: &Element) -> Result<(), 
     section.map(|_| ()).ok_or_else(|| refused(caller, "see the status"))
 }
 
-/// Makes sure that a caller may change the status section: set attributes, have histories
-/// forgotten.
+/// Checks that the caller may change the status section, for example to set attributes or clean up
+/// resources.
 pub(crate) fn may_change_status(caller: &Caller, document: &Element) -> Result<(), Status> {
     let mut changed = document.clone();
     changed.child_or_insert("status").set("changed-by", caller.user.as_str());
@@ -110,7 +113,8 @@ pub(crate) fn may_change_status(caller: &Caller, document: &Element) -> Result<(
         .map_err(|_| refused(caller, "change the status"))
 }
 
-/// Makes sure that a caller is above the lists: what stops a node is no matter of a section.
+/// Checks that the caller is exempt from ACLs. Actions such as stopping a node correspond to no CIB
+/// section that an ACL could grant.
 pub(crate) fn may_manage(caller: &Caller, document: &Element) -> Result<(), Status> {
     match permissions(caller, document) {
         Permissions::All => Ok(()),
@@ -144,7 +148,7 @@ mod tests {
         Some(Caller { user: user.to_owned(), client: "t".to_owned(), groups: vec!["x".to_owned()] })
     }
 
-    /// A user number that this process does not run under.
+    /// A UID other than that of the test process.
     const OTHER: u32 = u32::MAX - 7;
 
     #[test]
@@ -156,7 +160,7 @@ mod tests {
         assert_eq!(user(peer(0, "root"), ""), "root");
         assert_eq!(user(peer(OTHER, "reader"), "root"), "reader");
         assert_eq!(user(peer(OTHER, "reader"), "hacluster"), "reader");
-        // nor may anybody say in which groups somebody is
+        // Claimed groups are ignored too.
         let caller = peer(OTHER, "nobody-at-all").caller(claims("root"), &document);
         assert!(caller.groups.is_empty());
     }

@@ -1,7 +1,8 @@
-//! Lets a restarted node daemon of a pair keep the quorum that its predecessor had.
+//! Lets a restarted node daemon in a two-node cluster keep its previous quorum.
 //!
-//! `wait_for_all` is meant for a node that starts. If it held after a crash, a survivor whose daemon dies while it
-//! fences its peer would wait for that peer, and stop its own resources.
+//! `wait_for_all` is meant for a node that is starting. If it also applied after a crash, a
+//! survivor whose daemon dies while fencing its peer would wait for that peer and stop its own
+//! resources.
 
 use std::path::PathBuf;
 
@@ -19,13 +20,13 @@ impl QuorumMemory {
         Self(paths.run_dir().join("quorum"))
     }
 
-    /// Returns `true` if the previous daemon had quorum a moment ago, and has not left.
+    /// Returns `true` if the previous daemon had quorum recently and did not leave gracefully.
     pub(super) fn is_recent(&self) -> bool {
         let noted = std::fs::read_to_string(&self.0).ok().and_then(|text| text.parse::<u64>().ok());
         noted.zip(since_boot_ms()).is_some_and(|(then, now)| now.abs_diff(then) <= QUORUM_MEMORY_MS)
     }
 
-    /// Notes whether this node has quorum now.
+    /// Records whether this node has quorum now.
     pub(super) fn note(&self, has_quorum: bool) {
         // Without the file a restarted daemon waits for its peer, which is safe.
         let _noted = match since_boot_ms().filter(|_| has_quorum) {

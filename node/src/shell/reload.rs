@@ -1,5 +1,7 @@
-//! Reads corosync.conf again while the cluster runs. The names in it are looked up on a thread of their own: a name
-//! server that does not answer takes many seconds, and without the daemon's loop no heartbeat is sent.
+//! Reloads corosync.conf while the cluster runs.
+//!
+//! Names are resolved on a separate thread, because a DNS timeout would block the event loop and
+//! thereby stop the heartbeats.
 
 use std::path::PathBuf;
 
@@ -11,27 +13,27 @@ use crate::core::message::Outcome;
 
 use super::conf;
 
-/// Who asked for it.
+/// A request to reload corosync.conf.
 #[derive(Debug)]
 pub(super) struct Asked {
-    /// The other members shall read theirs, too.
+    /// `true` if the other members must reload too.
     pub(super) all: bool,
-    /// A tool that waits for the outcome.
+    /// The response channel, if a tool made the request.
     pub(super) reply: Option<oneshot::Sender<Outcome>>,
 }
 
-/// A file that was read again.
+/// The result of rereading corosync.conf.
 #[derive(Debug)]
 pub(super) struct Reread {
     pub(super) asked: Asked,
-    /// The file with the addresses found for its names, or what is wrong with it.
+    /// The parsed file with its resolved addresses, or an error message.
     pub(super) read: Result<(Conf, (Addresses, Vec<LinkError>)), String>,
-    /// A later reading was taken already.
+    /// `true` if a later reload has already finished.
     pub(super) is_outdated: bool,
     number: u64,
 }
 
-/// The readings that are under way.
+/// The reloads of corosync.conf that are in progress.
 #[derive(Debug)]
 pub(super) struct Rereads {
     file: PathBuf,
@@ -47,7 +49,7 @@ impl Rereads {
         Self { file, sender, inputs, begun: 0, taken: 0 }
     }
 
-    /// Begins to read; [`Rereads::next`] has the result.
+    /// Starts a reload. [`Rereads::next`] returns the result.
     pub(super) fn begin(&mut self, asked: Asked) {
         self.begun += 1;
         let (number, file, sender) = (self.begun, self.file.clone(), self.sender.clone());
@@ -58,12 +60,12 @@ impl Rereads {
                     (conf, found)
                 })
                 .map_err(|error| error.to_string());
-            // the loop has ended: the next start reads the file
+            // If the event loop has ended, the next start reads the file anyway.
             let _told = sender.send(Reread { asked, read, is_outdated: false, number });
         });
     }
 
-    /// Returns the next file that was read.
+    /// Waits for the next finished reload.
     pub(super) async fn next(&mut self) -> Option<Reread> {
         let mut reread = self.inputs.recv().await?;
         reread.is_outdated = reread.number < self.taken;

@@ -1,4 +1,4 @@
-//! Events, warnings and attributes as a user sees them whom the access lists restrict.
+//! Filters events, warnings and attributes for users who are restricted by ACLs.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use super::permit::{self, LocalUser};
 use super::showing::Shown;
 use crate::core::journal::describe_change;
 
-/// Elements whose ids appear in events and warnings.
+/// The element types whose IDs appear in events and warnings.
 const NAMED: [&str; 11] = [
     "primitive",
     "group",
@@ -35,15 +35,15 @@ const NAMED: [&str; 11] = [
     "rsc_ticket",
 ];
 
-/// The journal has its own buffer, so this one only decouples the two tasks.
+/// The capacity of a filtered event stream. It is small because the journal has its own buffer.
 const EVENTS_MAX: usize = 16;
 
-/// The names that one user may see and may not see.
+/// The names that are visible to and hidden from one user.
 #[derive(Debug, Default)]
 pub(super) struct Visibility {
-    /// Resources, constraints and alerts.
+    /// The visible resources, constraints and alerts.
     visible: BTreeSet<String>,
-    /// Resources, constraints, alerts, nodes and transient attributes.
+    /// The hidden resources, constraints, alerts, nodes and transient attributes.
     hidden: BTreeSet<String>,
 }
 
@@ -60,7 +60,7 @@ fn names(document: &Element) -> BTreeSet<(&str, &str)> {
 }
 
 impl Visibility {
-    /// Compares a document with its readable part.
+    /// Determines the visible and hidden names by comparing the CIB with its readable part.
     pub(super) fn of(document: &Element, readable: &Element) -> Self {
         let (all, seen) = (names(document), names(readable));
         let hidden: BTreeSet<String> =
@@ -70,18 +70,20 @@ impl Visibility {
         Self { visible: visible.map(|(_, name)| (*name).to_owned()).collect(), hidden }
     }
 
-    /// Tells whether a sentence mentions nothing that is hidden.
+    /// Returns `true` if `text` mentions no hidden name.
     fn allows(&self, text: &str) -> bool {
         !words(text).any(|word| self.hidden.contains(word))
     }
 
-    /// Tells whether a sentence mentions a visible resource. A new resource may be in an event before it is in this
-    /// node's document, so it is not enough that the resource is not hidden.
+    /// Returns `true` if `text` mentions a visible resource.
+    ///
+    /// Checking for hidden names is not enough, because an event can mention a new resource before
+    /// this node's CIB has it.
     fn knows_resource_in(&self, text: &str) -> bool {
         words(text).any(|word| self.visible.contains(word))
     }
 
-    /// Removes the warnings that mention something hidden.
+    /// Removes the warnings and fencing details that mention a hidden name.
     pub(super) fn filter_info(&self, info: &mut LiveInfo) {
         info.waiting.retain(|text| self.allows(text));
         info.warnings.retain(|text| self.allows(text));
@@ -96,7 +98,8 @@ impl Visibility {
         }
     }
 
-    /// Returns the visible part of an event. Changes of the configuration are left to [`Watcher::change`].
+    /// Returns the visible part of an event. Configuration changes are dropped here and generated
+    /// by [`Watcher::change`].
     fn filter_event(&self, line: &str) -> Option<String> {
         let mut event: Value = serde_json::from_str(line).ok()?;
         match serde_json::from_str(line) {
@@ -127,7 +130,8 @@ impl Visibility {
     }
 }
 
-/// Returns the words of a sentence, and the resource in words such as `db:1` and `fail-count-db#start_0`.
+/// Splits `text` into words. Also yields the resource ID from words such as `db:1` and
+/// `fail-count-db#start_0`.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     let is_part = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
     text.split(move |c| !is_part(c)).map(|word| word.trim_end_matches('.')).flat_map(|word| {
@@ -137,8 +141,10 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Keeps the (node, name, value) attributes that are in the readable part of a document. An attribute that is
-/// not in the document, such as a private one, needs access to the node's whole state.
+/// Keeps only the `(node, name, value)` attributes that are in the readable part of the CIB.
+///
+/// An attribute outside the CIB, such as a private one, requires read access to the node's whole
+/// state.
 pub(super) fn filter_attributes(
     document: &Element,
     readable: &Element,
@@ -159,17 +165,19 @@ pub(super) fn filter_attributes(
     });
 }
 
-/// The state of one event stream. The access lists are read again whenever the configuration changes.
+/// The state of one user's event stream. The ACLs are reevaluated whenever the configuration
+/// changes.
 struct Watcher {
     peer: LocalUser,
     caller: Caller,
     document: Arc<Element>,
-    /// `None` while the access lists do not restrict the user.
+    /// The user's visibility, or `None` while no ACL restricts the user.
     visibility: Option<Visibility>,
 }
 
 impl Watcher {
-    /// Takes a newer document and returns the event for the visible part of its change, if the user is restricted.
+    /// Switches to a newer CIB. For a restricted user, returns an event for the visible part of the
+    /// configuration change.
     fn update(&mut self, document: Arc<Element>, now: WallTime) -> Result<Option<String>, Status> {
         let before = std::mem::replace(&mut self.document, document);
         let is_changed = !is_same_configuration(&before, &self.document);
@@ -182,7 +190,7 @@ impl Watcher {
             return Ok(None);
         };
         let mut visibility = Visibility::of(&self.document, &readable);
-        // Events about a deleted resource follow its deletion.
+        // Keep deleted resources hidden, because events about them can arrive after the deletion.
         let present: BTreeSet<&str> = names(&readable).into_iter().map(|(_, name)| name).collect();
         let formerly_hidden = former.into_iter().flat_map(|former| former.hidden);
         visibility.hidden.extend(formerly_hidden.filter(|name| !present.contains(name.as_str())));
@@ -190,8 +198,8 @@ impl Watcher {
         Ok(is_changed.then(|| self.change(&before, readable, now)).flatten())
     }
 
-    /// Describes the difference between the readable parts of two configurations. The DC's event cannot be filtered,
-    /// because its phrases do not say which elements they describe.
+    /// Builds an event for the difference between the readable parts of two configurations. The
+    /// DC's own event cannot be filtered, because its text does not identify the elements.
     fn change(&self, before: &Element, mut after: Element, now: WallTime) -> Option<String> {
         let document = &self.document;
         let mut before =
@@ -224,12 +232,12 @@ fn is_same_configuration(one: &Element, other: &Element) -> bool {
     ["admin_epoch", "epoch"].iter().all(|name| one.get(name) == other.get(name))
 }
 
-/// The error for a client that reads its events too slowly.
+/// Returns the error for a client that reads its events too slowly.
 pub(super) fn lagged() -> Status {
     Status::data_loss("too slow: some events were left out")
 }
 
-/// Starts the event stream of a user whom access lists restrict now or may restrict later.
+/// Starts the event stream for a user who is subject to ACLs now or may be later.
 pub(super) fn watch(
     peer: LocalUser,
     caller: Caller,
@@ -262,7 +270,8 @@ pub(super) fn watch(
             if is_needed || !is_same_configuration(&document, &watcher.document) {
                 is_first = false;
                 let now = WallTime(jiff::Timestamp::now().as_millisecond());
-                // Groups may be looked up over the network, and a large document takes a while.
+                // This can block, because group lookups may use the network and the CIB may be
+                // large.
                 let updated =
                     tokio::task::spawn_blocking(move || (watcher.update(document, now), watcher));
                 let (result, same) =
@@ -270,7 +279,7 @@ pub(super) fn watch(
                 (change, watcher) = (result?, same);
             }
             for text in change.into_iter().chain(line.and_then(|line| watcher.filter(line))) {
-                // The next round notices a client that has gone.
+                // The next iteration detects a disconnected client.
                 let _sent = client.send(Ok(Json { text })).await;
             }
         }

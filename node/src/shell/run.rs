@@ -1,4 +1,4 @@
-//! The loop: one input at a time into the core, its outputs to where they belong.
+//! The event loop, which feeds inputs to the core one at a time and dispatches its outputs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -39,26 +39,26 @@ use super::tools::ToolInput;
 use super::troubles::{self, Troubles};
 use super::vouching::Vouching;
 
-/// Inputs of one kind that are taken before the others get their turn.
+/// The number of inputs taken from one source before the other sources are polled.
 const TURN: usize = 64;
 
-/// How often this host is looked at for what the others should know.
+/// The interval at which this host's warnings are refreshed and sent to the other members.
 const TROUBLES_PAUSE: Duration = Duration::from_secs(1);
 
-/// A tool's number that no tool has: this process asks itself.
+/// The reserved tool ID for the daemon's own requests.
 const OWN_WISH: ToolId = ToolId(0);
 
-/// Why the loop ended.
+/// The reason why the event loop ended.
 #[derive(Debug)]
 pub(super) enum End {
-    /// This node has left. Unless that was `in_order`, it may still run resources.
+    /// This node has left the cluster. If `in_order` is `false`, resources may still be running.
     Left { in_order: bool },
-    /// Its log had no room and has it again: the next incarnation takes part in it, and what runs here goes
-    /// on meanwhile.
+    /// The daemon must restart to rejoin the replicated log, because a full disk has space again.
+    /// Resources keep running.
     StartAgain,
 }
 
-/// Everything around the core.
+/// The node daemon's core and all its I/O handles.
 pub(super) struct Daemon {
     pub(super) core: NodeCore,
     pub(super) began: Instant,
@@ -71,13 +71,14 @@ pub(super) struct Daemon {
     pub(super) executor_connected: bool,
     pub(super) fence_agents: FenceAgents,
     pub(super) checks: LivenessChecks,
-    /// The heartbeat thread is not told that the loop runs, so it stops sending.
+    /// `true` while the loop withholds its liveness signal from the heartbeat thread, which stops
+    /// the heartbeats.
     pub(super) heartbeats_suspended: bool,
     pub(super) alerts: Alerts,
     pub(super) vouching: Vouching,
     pub(super) log: std::sync::mpsc::Sender<Batch>,
     pub(super) log_done: mpsc::UnboundedReceiver<LogDone>,
-    /// Work on the document that takes too long for the loop.
+    /// The background jobs on the CIB that would block the event loop.
     pub(super) jobs: JoinSet<JobDone>,
     pub(super) papers: std::sync::mpsc::Sender<Paper>,
     pub(super) paper_trouble: PaperTrouble,
@@ -87,24 +88,26 @@ pub(super) struct Daemon {
     pub(super) planned: mpsc::Receiver<(u64, Result<Plan, String>)>,
     pub(super) showing: Showing,
     pub(super) troubles: Troubles,
-    /// What the other members are not told: they know it themselves.
+    /// The warnings about this partition. They are not sent to the other members, which compute
+    /// their own.
     pub(super) troubles_of_this_side: Troubles,
-    /// What can be seen of nodes that are away.
+    /// The pcsd reachability checks of offline nodes.
     pub(super) absent: Absent,
-    /// What the scheduler said about its last input: it is logged once.
+    /// The scheduler's messages for its last input, kept so that each is logged only once.
     pub(super) remarks: BTreeSet<String>,
-    /// When this host was last looked at for what the others should know, as time since the start.
+    /// The time of the last refresh of the warnings, relative to the daemon's start.
     pub(super) troubles_seen: Duration,
-    /// Members to whom there is no connection, and since when, as time since the start.
+    /// The members without a connection, with the time since which it is missing, relative to the
+    /// daemon's start.
     pub(super) unconnected: BTreeMap<NodeId, Duration>,
     pub(super) birth: Birth,
     pub(super) quorum_memory: QuorumMemory,
     pub(super) rereads: Rereads,
-    /// This node may go, and whether it does so in order.
+    /// Set once this node may leave. The value is `true` for a graceful leave.
     pub(super) leaving: Option<bool>,
 }
 
-/// What the scheduler is asked.
+/// A request to the scheduler.
 #[derive(Clone, Debug)]
 pub(super) struct PlanRequest {
     plan: u64,
@@ -112,14 +115,14 @@ pub(super) struct PlanRequest {
     now: WallTime,
 }
 
-/// What the scheduler answered.
+/// The parsed result of a scheduler run.
 pub(super) struct Plan {
     graph: Arc<Element>,
     severity: Severity,
     remarks: BTreeSet<String>,
 }
 
-/// Reads an answer, unless its plan is not to be carried out.
+/// Parses the scheduler's response. Returns an error if the transition failed the safety check.
 fn read(answer: &Answer) -> Result<Plan, String> {
     if !answer.objections.is_empty() {
         let objections = answer.objections.join("; ");
@@ -130,7 +133,7 @@ fn read(answer: &Answer) -> Result<Plan, String> {
     Ok(Plan { graph: Arc::new(graph), severity, remarks })
 }
 
-/// Serves plan requests; a newer one makes an older void that has not begun.
+/// Serves scheduler requests. A new request replaces an older one that has not started.
 pub(super) async fn scheduler_task(
     mut scheduler: Scheduler,
     mut requests: watch::Receiver<Option<PlanRequest>>,
@@ -162,7 +165,7 @@ impl Daemon {
         }
     }
 
-    /// Runs until this node has left, or must end.
+    /// Runs the event loop until this node has left or the daemon must exit.
     pub(super) async fn run(mut self, first: Vec<Output>) -> std::io::Result<End> {
         let mut terminate = signal(SignalKind::terminate())?;
         let mut interrupt = signal(SignalKind::interrupt())?;
@@ -214,7 +217,7 @@ impl Daemon {
                 },
                 Some(done) = self.jobs.join_next() => match done {
                     Ok(done) => self.step(Input::Worked(Box::new(done))),
-                    // without its store the node daemon must start again
+                    // The job's result for the store is lost, so the daemon must restart.
                     Err(error) => return Err(std::io::Error::other(error)),
                 },
                 Some(input) = self.executor_inputs.recv() => {
@@ -246,14 +249,14 @@ impl Daemon {
         };
         self.write(Paper::Attributes(String::new()));
         self.quorum_memory.note(false);
-        // the others must hear that they may go, too, before this one is gone
+        // Deliver the other nodes' permissions to leave before this node exits.
         self.peers.finish().await;
         self.heartbeats.leave().await;
         self.vouching.end(in_order).await;
         Ok(End::Left { in_order })
     }
 
-    /// Tells the core when the heartbeat thread has taken another token from corosync.conf.
+    /// Notifies the core if the heartbeat thread's token timeout has changed.
     fn follow_token(&mut self) {
         let token_ms = self.heartbeats.token_ms();
         if token_ms != self.core.settings().token_ms {
@@ -261,14 +264,14 @@ impl Daemon {
         }
     }
 
-    /// Has the other nodes know how this host ends without them.
+    /// Announces this host's watchdog guarantee if it is new or has changed.
     fn promise(&mut self) {
         if let Some(guard) = self.vouching.promise(&self.core, self.heartbeats.token_ms()) {
             self.step(guard);
         }
     }
 
-    /// SIGTERM is the wish to leave in order: resources stop first.
+    /// Starts a graceful shutdown, which stops resources first, in response to a signal.
     fn wish_to_leave(&mut self) {
         let action = Action::Leave { all: false };
         let request = ToolRequest::Act { caller: Caller::default(), action };
@@ -285,8 +288,8 @@ impl Daemon {
         self.carry_out(out);
     }
 
-    /// Tells the other members what is wrong on this host, where that has changed: people ask any
-    /// node.
+    /// Periodically sends changes in this host's warnings to the other members, so that
+    /// `pcs status` shows them on any node.
     fn tell_troubles(&mut self) {
         let now = self.began.elapsed();
         if now.saturating_sub(self.troubles_seen) < TROUBLES_PAUSE {
@@ -295,10 +298,10 @@ impl Daemon {
         self.troubles_seen = now;
         self.remember_quorum();
         self.look_for_the_absent();
-        // their beginnings are noted, also while nobody asks
+        // Update these even without a query, so that their start times are recorded.
         troubles::of_this_side(self);
         for node in self.unconnected.keys() {
-            // the heartbeats may have found it at another address since
+            // The peer's heartbeats may now come from a different address.
             self.peers.found(*node, self.heartbeats.addresses(*node));
         }
         if let Some(change) = troubles::change(self) {
@@ -310,7 +313,7 @@ impl Daemon {
 
     fn remember_quorum(&self) {
         let view = self.core.view();
-        // Before its first view this daemon knows no better than its predecessor.
+        // Before the first view, keep the value that the previous daemon saved.
         if self.core.settings().nodelist.len() == 2 && !view.members.is_empty() {
             self.quorum_memory.note(view.quorate);
         }
@@ -329,7 +332,6 @@ impl Daemon {
         self.absent.look(self.began.elapsed(), &away);
     }
 
-    /// Returns a node's name.
     pub(super) fn name(&self, node: NodeId) -> String {
         let name = self.core.settings().nodelist.get(&node);
         name.map_or_else(|| format!("node {node}"), ToString::to_string)
@@ -354,7 +356,8 @@ impl Daemon {
                     .filter(|node| !view.members.contains_key(node))
                     .collect();
                 for node in lost {
-                    // what hangs in a connection to a dead host must not delay its next incarnation
+                    // Data stuck in a connection to a dead host must not delay its next
+                    // incarnation.
                     self.peers.renew(node);
                 }
                 let (me, now) = (self.core.settings().me, self.began.elapsed());
@@ -393,7 +396,7 @@ impl Daemon {
         self.say("view", &format!("view {}: {} ({quorum})", view.number, members.join(", ")));
     }
 
-    /// Tells whoever watches; events of the controller have a form of their own.
+    /// Sends a membership event to watchers. Controller events use a different format.
     fn say(&mut self, kind: &str, text: &str) {
         let now = self.now().wall.0;
         let line = serde_json::json!({ "time": now, "kind": kind, "text": text });
@@ -474,7 +477,7 @@ impl Daemon {
             ToolInput::Info(reply) => {
                 let info = info::live(self);
                 let text = serde_json::to_string(&info).unwrap_or_default();
-                // the tool may be gone
+                // The tool may have disconnected.
                 let _told = reply.send(text);
             }
             ToolInput::Attributes { node, name, reply } => {
@@ -487,7 +490,7 @@ impl Daemon {
         }
     }
 
-    /// Takes a corosync.conf that was read again; a bad one changes nothing.
+    /// Applies a reloaded corosync.conf. An invalid file changes nothing.
     fn take_conf(&mut self, reread: Reread) {
         let outcome = match reread.read {
             Ok(_) if reread.is_outdated => Outcome::done(),
@@ -511,7 +514,7 @@ impl Daemon {
             self.step(Input::ReloadEverywhere);
         }
         if let Some(reply) = reread.asked.reply {
-            // the tool may be gone
+            // The tool may have disconnected.
             let _told = reply.send(outcome);
         }
     }
@@ -525,7 +528,8 @@ impl Daemon {
                 Output::Send { to, message, snapshot } => {
                     self.peers.send(to, writer.write(message));
                     if snapshot {
-                        // the stream is reliable while it lasts; a break is told as PeerDown
+                        // Treat the snapshot as delivered. The stream is reliable, and a break is
+                        // reported as `PeerDown`.
                         snapshots.push(to);
                     }
                 }
@@ -608,7 +612,8 @@ impl Daemon {
         }
     }
 
-    /// Logs a failed operation of this node that the DC has noted, so that `journalctl -u pacemaker` has it here, too.
+    /// Logs a failed local operation that the DC recorded, so that `journalctl -u pacemaker` shows
+    /// it on this node too.
     fn log_own_failure(&self, event: &status::events::Event) {
         let me = self.core.settings().me;
         let has_failed = event.by != me && event.line.contains(r#""expected":false"#);

@@ -1,7 +1,8 @@
-//! The scheduler in a process of its own: warm, bounded in time, and free to die.
+//! Runs the scheduler in a child process that is started in advance, has a timeout and may crash
+//! safely.
 //!
-//! A frame is a 4-byte big-endian length and that many bytes. A question is one frame of JSON
-//! ([`Question`]) and one of XML; an answer is one frame of JSON ([`Answer`]).
+//! A frame is a 4-byte big-endian length followed by that many bytes. A request is one JSON frame
+//! ([`RequestHeader`]) and one XML frame. A response is one JSON frame ([`SchedulerResponse`]).
 
 use std::borrow::Cow;
 use std::io::{Read, Write};
@@ -12,42 +13,43 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 
-/// A document of 10 MB with as much status makes a frame of some 20 MB; more is a broken peer.
+/// The maximum frame size. A 10 MB configuration with its status needs about 20 MB, so a larger
+/// frame indicates a bug.
 const FRAME_MAX: usize = 256 << 20;
 
-/// How long one plan may take, whatever it is for: also on a machine that is busy with something
-/// else a small one is made in far less.
+/// The base timeout of a scheduler run. A small input takes far less, even on a busy machine.
 const PLAN_TIME_MIN: Duration = Duration::from_secs(10);
 
-/// What a plan may take longer for each mebibyte of its input. 32 nodes with 5,000 resources make
-/// some 10 MiB and need a few seconds.
+/// The additional timeout per MiB of input. 32 nodes with 5,000 resources are about 10 MiB and take
+/// a few seconds.
 const PLAN_TIME_PER_MIB: Duration = Duration::from_secs(4);
 
-/// Returns the time after which the scheduler is taken to hang on an input: meanwhile nothing else is
-/// planned, so it is no longer than it must be.
+/// Returns the scheduler timeout for an input of this size. It is kept short because a hung run
+/// blocks all scheduling.
 fn patience(document_bytes: usize) -> Duration {
     let mebibytes = u32::try_from(document_bytes >> 20).unwrap_or(u32::MAX);
     PLAN_TIME_MIN + PLAN_TIME_PER_MIB.saturating_mul(mebibytes)
 }
 
-/// What goes with the document.
+/// The parameters sent to the scheduler together with the CIB.
 #[derive(Debug, Serialize, Deserialize)]
 struct Question {
     now_ms: i64,
 }
 
-/// What the scheduler made of it.
+/// The result of a scheduler run.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Answer {
     /// The transition graph as XML.
     pub graph: String,
     /// The report as JSON (`pengine::Report`).
     pub report: serde_json::Value,
-    /// What the plan checker objected to; empty for a plan that may be executed.
+    /// The problems found by the transition's safety check. The transition may run only if this is
+    /// empty.
     pub objections: Vec<String>,
 }
 
-/// Why there is no plan. In each case nothing is executed and nobody is fenced.
+/// A scheduler failure. In every case, no action is executed and no node is fenced.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SchedulerError {
     /// The child could not be started.
@@ -60,15 +62,15 @@ pub(crate) enum SchedulerError {
     /// The child died, or closed its pipe, on this input.
     #[error("the scheduler died on this input")]
     Died(#[source] std::io::Error),
-    /// The child did not answer.
+    /// The child did not respond in time.
     #[error("the scheduler gave no plan within {} s", .0.as_secs())]
     Late(Duration),
-    /// The child answered something else.
+    /// The child's response could not be parsed.
     #[error("the scheduler's answer makes no sense")]
     Nonsense(#[from] serde_json::Error),
 }
 
-/// The warm child.
+/// The handle of the scheduler's child process.
 #[derive(Debug)]
 pub(crate) struct Scheduler {
     program: std::path::PathBuf,
@@ -78,12 +80,12 @@ pub(crate) struct Scheduler {
 }
 
 impl Scheduler {
-    /// Makes a scheduler whose child is started by the first plan, or by [`Scheduler::warm`].
+    /// Creates the handle. The child is started by the first request or by [`Scheduler::warm`].
     pub(crate) fn new(program: std::path::PathBuf) -> Self {
         Self { program, arguments: vec!["pengine".to_owned()], patience, running: None }
     }
 
-    /// Starts the child, if it does not run, so that the first plan need not wait for that.
+    /// Starts the child if it is not running, so that the next request need not wait for it.
     pub(crate) fn warm(&mut self) -> Result<(), SchedulerError> {
         if let Some((child, ..)) = &mut self.running
             && matches!(child.try_wait(), Ok(None))
@@ -108,8 +110,8 @@ impl Scheduler {
         Ok(())
     }
 
-    /// Asks for a plan. A child that dies may have been killed for what is not the input's fault (by
-    /// a person, for want of memory), so a fresh one is asked once more before the input is blamed.
+    /// Runs the scheduler on `document`. Retries once if the child dies, because it may have been
+    /// killed for an unrelated reason such as lack of memory.
     pub(crate) async fn plan(
         &mut self,
         document: &str,
@@ -121,7 +123,8 @@ impl Scheduler {
         }
     }
 
-    /// Asks once. After any failure the child is ended, and the next call starts another.
+    /// Makes one attempt. After any failure the child is killed, and the next call starts a new
+    /// one.
     async fn try_plan(&mut self, document: &str, now_ms: i64) -> Result<Answer, SchedulerError> {
         self.warm()?;
         let patience = (self.patience)(document.len());
@@ -139,7 +142,7 @@ impl Scheduler {
             Ok(Err(error)) => SchedulerError::Died(error),
             Err(_elapsed) => SchedulerError::Late(patience),
         };
-        // dropping the child kills it; the runtime reaps it
+        // Dropping the child kills it, and the runtime reaps it.
         self.running = None;
         Err(failure)
     }
@@ -174,10 +177,11 @@ fn frame_length(bytes: [u8; 4]) -> std::io::Result<usize> {
     Ok(length)
 }
 
-/// Serves plans on standard input and output until the pipe closes: `systole pengine`.
+/// Implements `systole pengine`: serves requests on standard input and output until the pipe
+/// closes.
 ///
 /// # Errors
-/// A pipe that broke in the middle of a frame.
+/// Returns an error if the pipe breaks in the middle of a frame or a request is invalid.
 pub fn serve() -> std::io::Result<()> {
     let mut input = std::io::stdin().lock();
     let mut output = std::io::stdout().lock();
@@ -206,12 +210,12 @@ fn read_frame(input: &mut impl Read, length: [u8; 4]) -> std::io::Result<Vec<u8>
     Ok(frame)
 }
 
-/// Makes the plan.
+/// Runs the scheduler on one request.
 fn answer(question: &[u8], document: &[u8]) -> Result<Answer, String> {
     let Question { now_ms } = serde_json::from_slice(question).map_err(|e| e.to_string())?;
     let text = std::str::from_utf8(document).map_err(|e| e.to_string())?;
     let written = cib::parse(text).map_err(|e| e.to_string())?;
-    // a configuration of an old schema means what an upgrade would make of it
+    // Interpret a configuration with an old schema as if it had been upgraded.
     let input = cib::upgrade::to_third_generation(&written).unwrap_or(Cow::Borrowed(&written));
     let options = pengine::Options {
         time_is_set: true,
@@ -229,7 +233,7 @@ fn answer(question: &[u8], document: &[u8]) -> Result<Answer, String> {
 mod tests {
     use super::*;
 
-    /// A scheduler that is this script.
+    /// Returns a scheduler handle whose child runs the given shell script.
     fn scheduler(script: String) -> Scheduler {
         let arguments = vec!["-c".to_owned(), script];
         Scheduler { arguments, ..Scheduler::new("/bin/sh".into()) }
@@ -247,7 +251,7 @@ mod tests {
     #[tokio::test]
     async fn an_scheduler_that_dies_is_asked_once_more_before_the_input_is_blamed() {
         let lives = std::env::temp_dir().join(format!("systole-lives-{}", std::process::id()));
-        // it reads all of the question before it dies
+        // The script reads the whole request before it exits.
         let script = format!("echo >> '{}'; head -c 20 > /dev/null; exit 1", lives.display());
         let failure = scheduler(script).plan("<cib/>", 0).await.unwrap_err();
         assert!(matches!(failure, SchedulerError::Died(_)), "{failure:?}");

@@ -1,7 +1,7 @@
-//! What tools are shown: the document, the journal, and the answers they wait for.
+//! Publishes the CIB, journal events and responses to tools.
 //!
-//! Who hears that something is done looks at the document next, and must find it done there. So
-//! answers and lines of the journal are kept back until the document that shows them is out.
+//! A tool that is notified of a change must find it in the CIB. Responses and events are therefore
+//! held back until the CIB that reflects them is published.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,14 +15,14 @@ use super::catch_up::{CatchUp, CaughtUp};
 use crate::core::message::{Outcome, ToolId};
 use crate::core::{DocumentParts, LogProgress};
 
-/// Events that a slow watcher may be behind.
+/// The number of events by which a slow watcher may lag.
 const JOURNAL_MAX: usize = 1024;
 
-/// While nobody waits for anything, the document is shown this often. Each one that is shown costs a copy of the lists
-/// that the next change touches, which are long where many resources are started at once.
+/// The publication interval while no tool is waiting. Each publication forces a copy of the lists
+/// that the next change modifies, which is costly when many resources start at once.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// The side of the loop; the tools' socket has [`Shown`].
+/// The event loop's side of publishing. The tools' socket reads from [`Published`].
 pub(super) struct Showing {
     shown: DocumentParts,
     document: watch::Sender<Arc<Element>>,
@@ -30,25 +30,25 @@ pub(super) struct Showing {
     waiting: BTreeMap<ToolId, oneshot::Sender<Outcome>>,
     answers: Vec<(oneshot::Sender<Outcome>, Outcome)>,
     lines: Vec<String>,
-    /// When the document was due last, as time since the start.
+    /// The time of the last publication, relative to the daemon's start.
     due: Duration,
     progress: LogProgress,
     catch_up: CatchUp,
 }
 
-/// What the loop shows without being asked.
+/// The reading side of the CIB and the events that the event loop publishes.
 #[derive(Clone, Debug)]
 pub(super) struct Shown {
-    /// The whole document.
+    /// The complete CIB.
     pub(super) document: watch::Receiver<Arc<Element>>,
-    /// Lines of the journal as JSON, as they are written.
+    /// The stream of new journal events as JSON lines.
     pub(super) journal: broadcast::Sender<String>,
-    /// Waits until the document has all committed changes.
+    /// A handle to wait until the published CIB has all committed changes.
     pub(super) caught_up: CaughtUp,
 }
 
 impl Showing {
-    /// Begins with a document, which is shown at once.
+    /// Creates both sides and publishes the initial CIB.
     pub(super) fn new(parts: DocumentParts) -> (Self, Shown) {
         let (document, shown_document) = watch::channel(Arc::new(parts.to_document()));
         let (journal, _nobody_yet) = broadcast::channel(JOURNAL_MAX);
@@ -68,36 +68,37 @@ impl Showing {
         (showing, shown)
     }
 
-    /// A tool waits for an answer.
+    /// Registers the response channel of a tool's request.
     pub(super) fn expect(&mut self, id: ToolId, reply: oneshot::Sender<Outcome>) {
         self.waiting.insert(id, reply);
     }
 
-    /// A tool is gone.
+    /// Removes the response channel of a disconnected tool.
     pub(super) fn forget(&mut self, id: ToolId) {
         self.waiting.remove(&id);
     }
 
-    /// Has a tool's answer told with the next publication.
+    /// Queues a response for the next publication.
     pub(super) fn answer(&mut self, id: ToolId, outcome: Outcome) {
         if let Some(reply) = self.waiting.remove(&id) {
             self.answers.push((reply, outcome));
         }
     }
 
-    /// Has a line of the journal told with the next publication.
+    /// Queues a journal event for the next publication.
     pub(super) fn tell(&mut self, line: String) {
         self.lines.push(line);
     }
 
-    /// Takes the position of the configuration in the log. A new entry is published at once.
+    /// Records the configuration's position in the replicated log. A newly applied entry makes a
+    /// publication due immediately.
     pub(super) fn note_log(&mut self, progress: LogProgress) {
         self.progress = progress;
         self.catch_up.committed(Instant::now(), progress);
     }
 
-    /// Tells whether it is time for [`Self::publish`]: somebody waits for what was kept back, or the last time is some
-    /// milliseconds ago.
+    /// Returns `true` if [`Self::publish`] should be called now, because a tool is waiting or the
+    /// interval has passed. If so, restarts the interval.
     pub(super) fn is_due(&mut self, now: Duration) -> bool {
         let is_watched = !self.lines.is_empty() && self.journal.receiver_count() > 0;
         let somebody_waits =
@@ -109,7 +110,7 @@ impl Showing {
         is_due
     }
 
-    /// Shows the document as it is now, then tells what was kept back.
+    /// Publishes the current CIB, then sends the queued events and responses.
     pub(super) fn publish(&mut self, parts: DocumentParts) {
         if parts != self.shown {
             self.document.send_replace(Arc::new(parts.to_document()));
@@ -117,11 +118,11 @@ impl Showing {
         }
         self.catch_up.published(Instant::now(), self.progress);
         for line in self.lines.drain(..) {
-            // nobody may be watching
+            // There may be no watchers.
             let _watched = self.journal.send(line);
         }
         for (reply, outcome) in self.answers.drain(..) {
-            // the tool may be gone
+            // The tool may have disconnected.
             let _told = reply.send(outcome);
         }
     }

@@ -1,5 +1,7 @@
-//! Coming up: read what is configured, take the sockets, open the log, then run the loop. What
-//! goes wrong here is one sentence that reaches whoever typed `pcs cluster start`.
+//! Starts the node daemon: reads the configuration, binds the sockets, opens the replicated log and
+//! runs the event loop.
+//!
+//! A startup error is reported as one sentence to the user of `pcs cluster start`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -59,13 +61,13 @@ use super::troubles::Troubles;
 use super::trust::Trust;
 use super::vouching::Vouching;
 
-/// Inputs of one kind that may wait for the loop; it takes thousands a second.
+/// The capacity of each input queue. The event loop handles thousands of inputs per second.
 const INBOX_MAX: usize = 4096;
 
 /// The exit status after which systemd does not restart the daemon.
 const NO_RESTART: u8 = 100;
 
-/// What Pacemaker calls the daemons whose work this one does, in `PCMK_debug`.
+/// The names in `PCMK_debug` of the daemons that this one replaces.
 const NAMES: [&str; 6] = [
     "pacemakerd",
     "pacemaker-attrd",
@@ -77,7 +79,7 @@ const NAMES: [&str; 6] = [
 
 /// Runs the node daemon: `systole node`.
 pub fn main() -> ExitCode {
-    // monitoring looks for processes of the names that it knows
+    // Monitoring tools look for a process named `corosync`.
     exec::daemon::begin(c"corosync");
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
     let host = HostSettings::of_this_process(&paths);
@@ -97,8 +99,8 @@ pub fn main() -> ExitCode {
         let mut threads = tokio::runtime::Builder::new_multi_thread();
         threads.worker_threads(2).thread_name(name).enable_all().build()
     };
-    // a thread that reads or writes a large document keeps the others of its runtime from hearing of
-    // time and messages: the loop and the links to other nodes must not be among them
+    // Use a separate runtime for large CIBs. Parsing or writing one delays its runtime's timers and
+    // I/O, which must not affect the event loop or peer connections.
     let (runtime, large) = match (threads("node"), threads("documents")) {
         (Ok(runtime), Ok(large)) => (runtime, large),
         (Err(error), _) | (_, Err(error)) => return refuse(&format!("failed to start: {error}")),
@@ -109,8 +111,8 @@ pub fn main() -> ExitCode {
         exec::notify::ready("running");
         tracing::info!(version = model::version::get(), "the node daemon is up");
         let ended = daemon.run(first).await.map_err(|e| fatal(format!("failed to run: {e}")));
-        // Nobody gives it papers any more: it ends when all is written. A daemon that is to be back before the others
-        // miss it does not wait: files are replaced whole.
+        // Wait for the file writer to finish. A daemon that must restart before it is declared lost
+        // skips this, which is safe because files are replaced atomically.
         if !matches!(ended, Ok(End::StartAgain)) && papers.join().is_err() {
             tracing::error!("the thread that writes configurations has failed");
         }
@@ -141,11 +143,11 @@ fn refuse(text: &str) -> ExitCode {
     ExitCode::FAILURE
 }
 
-/// Returns what is logged where: the host's settings for Pacemaker count, and for lines about
-/// links, members and quorum the section `logging` of corosync.conf as well.
+/// Builds the logging setup from Pacemaker's host settings. Membership messages also follow the
+/// `logging` section of corosync.conf.
 fn logging(host: &HostSettings, paths: &Paths) -> Setup {
     let mut setup = Setup::shared("systole-node", &NAMES, host, paths);
-    // what is wrong with the file is said when the cluster's part is read
+    // Errors in the file are reported later, when the cluster configuration is read.
     if let Ok(Conf { logging, .. }) = read_conf(&paths.corosync_conf()) {
         let file = logging.logfile.filter(|_| logging.to_logfile);
         setup.membership = exec::log::Membership {
@@ -161,10 +163,10 @@ fn logging(host: &HostSettings, paths: &Paths) -> Setup {
 /// A node daemon that is ready to run.
 struct Started {
     daemon: Daemon,
-    /// What it does first.
+    /// The outputs from opening the core, which must be executed first.
     first: Vec<crate::core::Output>,
     papers: std::thread::JoinHandle<()>,
-    /// Held as long as it runs.
+    /// The lock that prevents a second daemon, held while this one runs.
     lock: Flock<fs::File>,
 }
 
@@ -196,7 +198,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
             fatal(format!("cannot move the former log in {} away: {e}", paths.cib_dir().display()))
         })?;
     }
-    // the store makes its own directory below this one
+    // The log store creates its own subdirectory.
     let (store, recovered) =
         LogStore::open(&paths.cib_dir()).map_err(|e| fatal(model::with_causes(&e)))?;
     if let Some(torn) = &recovered.torn {
@@ -224,7 +226,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let heartbeats = Heartbeats::start(identity, conf.clone(), key, host_name.clone())
         .await
         .map_err(|e| fatal(model::with_causes(&e)))?;
-    // The name, as for heartbeats: it never changes while anybody runs, the uuid may.
+    // Use the cluster name, as the heartbeats do. Unlike the UUID, it cannot change while the
+    // cluster runs.
     let trust = Trust::new(&authkey, &cluster_name(&conf), me.id)
         .map_err(|e| fatal(model::with_causes(&e)))?;
     let (peer_sender, peer_inputs) = mpsc::channel(INBOX_MAX);
@@ -239,12 +242,12 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
 
     let has_log = recovered.state.is_some();
     let birth = Birth::read(paths.birth_mark(), has_log).map_err(fatal)?;
-    // a node may start again before its cluster has had a DC
+    // The log can exist but be unwritten if the node restarts before the cluster has had a DC.
     let is_written = recovered.state.as_ref().is_some_and(|log| !log.is_unwritten());
     if !is_written {
         executor_link::forget_authority(&paths.lrmd_socket());
     }
-    // before anything of the log is written there
+    // This must run before the committed configuration overwrites `cib.xml`.
     let mut found = found::look(&paths.cib_dir(), is_written || birth.configuration.is_some());
     // A new cluster starts without the attributes of a former one.
     let kept = fs::read_to_string(&attributes_file).ok();
@@ -277,7 +280,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         marked: birth.is_marked,
         seed: birth.configuration.clone(),
         found: found.offer.as_ref().map(found::Offer::version),
-        // none is the rule
+        // This file normally does not exist.
         decisions: fs::read_to_string(paths.cib_dir().join(DECISIONS)).unwrap_or_default(),
         attributes: attributes.unwrap_or_default(),
         may_go_alone: true,
@@ -369,7 +372,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     Ok(Started { daemon, first, papers: papers.thread, lock })
 }
 
-/// Makes what is missing, as Pacemaker's packages have it.
+/// Creates missing directories with the same owners and modes as Pacemaker's packages.
 fn make_directories(paths: &Paths) -> Result<(), Fatal> {
     let wanted = [
         (paths.run_dir(), 0o755, Owner::Writer),
@@ -383,8 +386,8 @@ fn make_directories(paths: &Paths) -> Result<(), Fatal> {
     Ok(())
 }
 
-/// Configurations and the log hold passwords. An earlier version let everybody read
-/// them, so they are corrected at each start.
+/// Restricts access to the CIB files and the replicated log, which contain passwords. This runs at
+/// each start because earlier versions left them world-readable.
 fn close_to_others(paths: &Paths) {
     let log = paths.cib_dir().join("raft");
     for (directory, mode, keeping) in [
@@ -414,7 +417,7 @@ fn lock(path: &Path) -> Result<Flock<fs::File>, Fatal> {
     })
 }
 
-/// Each incarnation of the node daemon has a greater number than the one before, also after a crash.
+/// Allocates and saves an incarnation number higher than any before, even after a crash.
 fn next_incarnation(path: &Path) -> Result<Incarnation, Fatal> {
     let cannot = |e: &dyn std::fmt::Display| {
         fatal(format!("cannot count this start in {}: {e}", path.display()))
@@ -424,12 +427,12 @@ fn next_incarnation(path: &Path) -> Result<Incarnation, Fatal> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
         Err(error) => return Err(cannot(&error)),
     };
-    // the clock keeps the count growing after a disk was wiped; it may only help
+    // The clock keeps the number increasing after a disk wipe, and cannot make it decrease.
     let clock = u64::try_from(wall_time().0).unwrap_or(0);
     let next = (last + 1).max(clock);
     let text = next.to_string();
     let written = files::replace(path, text.as_bytes(), Keeping::CONFIGURATION);
-    // a full disk has no room for another file, but the one that is there keeps its own
+    // On a full disk no new file can be created, so overwrite the existing one in place.
     let written = written.or_else(|error| match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded if last > 0 => {
             let file = fs::OpenOptions::new().write(true).open(path)?;
@@ -478,7 +481,7 @@ fn listener(address: SocketAddr) -> io::Result<TcpListener> {
         socket2::Type::STREAM,
         Some(socket2::Protocol::TCP),
     )?;
-    // a node daemon that starts again must not wait for its predecessor's connections to time out
+    // A restarted daemon must not wait for its predecessor's connections to time out.
     socket.set_reuse_address(true)?;
     socket.bind(&address.into())?;
     socket.listen(64)?;
@@ -497,7 +500,7 @@ fn wall_time() -> WallTime {
     WallTime(i64::try_from(since.as_millis()).unwrap_or(0))
 }
 
-/// Returns two random numbers in the form of a version 4 UUID.
+/// Formats two random numbers as a version 4 UUID.
 fn uuid(high: u64, low: u64) -> String {
     let number = (u128::from(high) << 64) | u128::from(low);
     let number = number & !(0xf << 76) & !(0x3 << 62) | (0x4 << 76) | (0x2 << 62);

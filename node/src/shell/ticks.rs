@@ -1,22 +1,25 @@
-//! When the core is told the time: often while something is under way, seldom on an idle node.
+//! Schedules the core's ticks: frequent while the node is busy, less frequent while it is idle.
 
 use std::time::Duration;
 
 use crate::core::{Input, Output};
 
-/// The pause while something is under way: the shortest waits of the core are a few milliseconds.
+/// The tick interval while busy. The core's shortest timers are a few milliseconds.
 const BUSY_PAUSE: Duration = Duration::from_millis(10);
 
-/// The longest pause otherwise. The log sends its heartbeats every 100 ms, and takes a longer pause for a standstill.
+/// The maximum tick interval while idle. Raft sends heartbeats every 100 ms and treats a longer gap
+/// as a stall.
 const IDLE_PAUSE: Duration = Duration::from_millis(40);
 
-/// A token holds at least this many idle ticks: the core takes a gap of half a token for a standstill.
+/// The minimum number of ticks per token timeout, because the core treats a gap of half the timeout
+/// as a stall.
 const TICKS_PER_TOKEN: u64 = 8;
 
-/// So long after the last work the node counts as busy. A wait that is longer may end an idle pause late.
+/// The time for which the node counts as busy after its last work. A longer timer may fire one idle
+/// interval late.
 const BUSY_FOR: Duration = Duration::from_secs(1);
 
-/// The times of ticks, as time since the start.
+/// The tick schedule. All times are relative to the daemon's start.
 #[derive(Debug, Default)]
 pub(super) struct Ticks {
     last: Duration,
@@ -24,19 +27,19 @@ pub(super) struct Ticks {
 }
 
 impl Ticks {
-    /// Returns when the next tick is due.
+    /// Returns the time at which the next tick is due.
     pub(super) fn due(&self, token_ms: u64) -> Duration {
         let is_busy = self.last < self.last_work + BUSY_FOR;
         let idle = Duration::from_millis(token_ms / TICKS_PER_TOKEN).clamp(BUSY_PAUSE, IDLE_PAUSE);
         self.last + if is_busy { BUSY_PAUSE } else { idle }
     }
 
-    /// Notes a tick.
+    /// Records a tick.
     pub(super) fn ticked(&mut self, now: Duration) {
         self.last = now;
     }
 
-    /// Notes an input of the core, which may begin a short wait there.
+    /// Records an input to the core. Any non-routine input marks the node as busy.
     pub(super) fn took(&mut self, now: Duration, input: &Input) {
         let is_routine = matches!(input, Input::Tick | Input::ExecutorResponded)
             || matches!(input, Input::Peer { message, .. } if message.is_routine());
@@ -45,7 +48,8 @@ impl Ticks {
         }
     }
 
-    /// Notes what the core wants done. An idle one only sends and answers pings and the heartbeats of the log.
+    /// Records the core's outputs. Anything other than pings and raft messages marks the node as
+    /// busy.
     pub(super) fn gave(&mut self, now: Duration, outputs: &[Output]) {
         let is_routine = |output: &Output| {
             matches!(output, Output::PingExecutor)

@@ -1,4 +1,4 @@
-//! The socket that tools on this host talk to: gRPC in, the node daemon's loop behind.
+//! The gRPC server on the local socket, which passes requests from tools to the event loop.
 
 use std::path::Path;
 use std::pin::Pin;
@@ -29,33 +29,33 @@ use crate::wire::{action_from_wire, attribute_request, change_from_wire, outcome
 
 use super::guests;
 
-/// (node, name, value) each, or why there is no answer.
+/// The `(node, name, value)` results of an attribute query, or its error.
 pub(crate) type FoundAttributes = Result<Vec<(String, String, String)>, message::Outcome>;
 
-/// What a tool asks of the loop.
+/// A message from the tools' socket to the event loop.
 #[derive(Debug)]
 pub(crate) enum ToolInput {
-    /// A request with its answer's way back.
+    /// A request and the channel for its response.
     Asked { id: ToolId, request: ToolRequest, reply: oneshot::Sender<message::Outcome> },
-    /// The tool is gone before its answer.
+    /// The tool disconnected before it received its response.
     Gone(ToolId),
-    /// Something that people should know, from a part of this daemon itself.
+    /// A warning for the operator from another task of this daemon.
     Remark(String),
-    /// Read corosync.conf again.
+    /// A request to reload corosync.conf.
     Reload { all: bool, reply: oneshot::Sender<message::Outcome> },
-    /// What is known beside the document, as JSON.
+    /// A request for the live status as JSON.
     Info(oneshot::Sender<String>),
-    /// Attributes of a node, or of all; `None` in the name means every name.
+    /// An attribute query. A `node` or `name` of `None` matches all.
     Attributes {
         node: Option<String>,
         name: Option<String>,
         reply: oneshot::Sender<FoundAttributes>,
     },
-    /// Which node a tool means: its own for an empty name.
+    /// A request to resolve a node name. An empty name means the local node.
     Resolve { node: String, reply: oneshot::Sender<Option<model::NodeId>> },
 }
 
-/// Listens on the tools' socket; ends with the process.
+/// Spawns the server on the tools' socket. It runs until the process exits.
 pub(crate) fn serve(
     socket: &Path,
     uidgid_dir: &Path,
@@ -83,7 +83,8 @@ pub(crate) fn serve(
     Ok(())
 }
 
-/// Takes all histories but those of these primitives and their instances out of a document.
+/// Removes all operation histories from the CIB except those of the given primitives and their
+/// clone instances.
 fn keep_histories(document: &mut Element, primitives: &[String]) {
     let is_meant = |history: &Element| {
         let id = history.id().unwrap_or_default();
@@ -96,8 +97,8 @@ fn keep_histories(document: &mut Element, primitives: &[String]) {
     }
 }
 
-/// Has a large document go out at once: with the kernel's own 200 KiB the two sides take turns for
-/// every piece, each waiting for the processor in between. Only what is on its way takes memory.
+/// Enlarges the send buffer so that a large CIB is sent in one go. With the default 200 KiB, both
+/// sides wait to be scheduled for every chunk. Only queued data uses memory.
 fn widen(tool: &UnixStream) {
     use nix::sys::socket::{setsockopt, sockopt};
     const SEND_BUFFER: usize = 8 << 20;
@@ -108,13 +109,13 @@ fn widen(tool: &UnixStream) {
     }
 }
 
-/// Lets root in, the group `haclient`, where there is such a group, those of `pcs cluster uidgid`,
-/// and nobody else: whoever may connect may change the cluster.
+/// Restricts the socket to root, the `haclient` group if it exists, and the entries of
+/// `pcs cluster uidgid`. Anyone who can connect can change the cluster.
 fn admit(socket: &Path, uidgid_dir: &Path) -> std::io::Result<()> {
     use std::os::unix::fs::PermissionsExt as _;
     let group = nix::unistd::Group::from_name("haclient").ok().flatten();
     if let Some(group) = &group {
-        // in a user namespace with one id the group cannot be given; root alone is then admitted
+        // In a user namespace with a single ID the group cannot be set, so only root gets access.
         if let Err(error) = nix::unistd::chown(socket, None, Some(group.gid)) {
             tracing::warn!(%error, "the group haclient cannot be let in");
         }
@@ -130,11 +131,11 @@ fn admit(socket: &Path, uidgid_dir: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-/// What is kept from one excerpt for the next.
+/// The cache for building CIB excerpts.
 #[derive(Default)]
 struct Excerpts {
     memory: excerpt::Memory,
-    /// What the state was last read from, and of which document that is an excerpt.
+    /// The CIB of the last status query and the excerpt built from it.
     state: Option<(Weak<Element>, Option<Document>)>,
 }
 
@@ -146,7 +147,7 @@ struct Tools {
     next: Arc<AtomicU64>,
 }
 
-/// Tells the loop when a tool goes away before its answer.
+/// A guard that notifies the event loop if a tool disconnects before its response.
 struct Waiting {
     id: ToolId,
     inputs: mpsc::Sender<ToolInput>,
@@ -156,7 +157,7 @@ struct Waiting {
 impl Drop for Waiting {
     fn drop(&mut self) {
         if !self.answered {
-            // a full queue means that the loop is stuck; it will answer into the void
+            // If the queue is full, the event loop's later response is simply discarded.
             let _told = self.inputs.try_send(ToolInput::Gone(self.id));
         }
     }
@@ -167,7 +168,7 @@ fn ending<E>(_gone: E) -> Status {
 }
 
 impl Tools {
-    /// Returns for whom somebody asks, and the document whose lists bind them.
+    /// Returns the effective caller and the current CIB, whose ACLs apply to the request.
     async fn admitted(
         &self,
         peer: LocalUser,
@@ -177,7 +178,7 @@ impl Tools {
         if !cib::acl::enabled(&document) {
             return Ok((peer.caller(claimed, &document), document));
         }
-        // looking groups up may go over the network
+        // Group lookups may block on the network.
         let found = tokio::task::spawn_blocking(move || {
             let caller = peer.caller(claimed, &document);
             (caller, document)
@@ -185,15 +186,15 @@ impl Tools {
         found.await.map_err(ending)
     }
 
-    /// Returns the text of the document, or of a part of it; what was written before and has not
-    /// changed is not written again.
+    /// Serializes `part` of the CIB, reusing the cached text of unchanged elements.
     fn text(&self, document: &Element, part: &Element) -> String {
         let mut texts = self.texts.lock().unwrap_or_else(PoisonError::into_inner);
         texts.keep_only(document);
         texts.text(part)
     }
 
-    /// Returns an excerpt of what a caller may see, where one is asked for and something can be left out.
+    /// Returns an excerpt of the caller's readable CIB, if the request allows one and anything can
+    /// be omitted.
     fn excerpt(
         &self,
         request: &QueryRequest,
@@ -207,7 +208,7 @@ impl Tools {
             return None;
         }
         if let Some(part) = part {
-            // others see other parts: nothing of this one is kept for them
+            // Do not cache a restricted user's excerpt, because other users see different parts.
             let mut memory = excerpt::Memory::default();
             let excerpt = match id.as_str() {
                 "" => excerpt::for_state(part, &mut memory),
@@ -280,7 +281,7 @@ impl Cluster for Tools {
     async fn apply(&self, request: Request<Change>) -> Result<Response<Outcome>, Status> {
         let peer = LocalUser::of(request.extensions())?;
         let mut change = request.into_inner();
-        // whether it may is judged by the DC, on the document the change meets
+        // The DC checks permissions against the CIB that the change is applied to.
         change.caller = Some(self.admitted(peer, change.caller).await?.0);
         self.ask(ToolRequest::Change(change_from_wire(change))).await
     }

@@ -1,4 +1,5 @@
-//! What should not be as it is, here and on the other members: people ask any node, and all tell the same.
+//! Collects the warnings of all members, so that `pcs status` shows the same warnings on every
+//! node.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -9,41 +10,42 @@ use serde::{Deserialize, Serialize};
 
 use super::run::Daemon;
 
-/// How long status shows what happened; 'pcs status history' knows it for longer.
+/// The time for which the status shows a one-time warning. `pcs status history` keeps it longer.
 const EVENTS_KEPT: Duration = Duration::from_secs(600);
 
-/// Events shown at most; more of them say the same.
+/// The maximum number of one-time warnings shown.
 const EVENTS_MAX: usize = 32;
 
-/// What comes back within this time did not end.
+/// The time within which a recurring condition keeps its original start time.
 const GAP_MAX: Duration = Duration::from_secs(5);
 
-/// A member that starts again can be connected to within a second.
+/// The time without a connection to a member after which a warning is shown. A restarting member is
+/// reachable within a second.
 const CONNECTION_PATIENCE: Duration = Duration::from_secs(5);
 
-/// The attribute by which members tell each other what is wrong on their hosts; it is in no document.
+/// The private node attribute through which members share their warnings. It is not in the CIB.
 const ATTRIBUTE: &str = "#troubles";
 
-/// One thing that should not be as it is.
+/// A warning shown in the cluster status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Trouble {
     pub(super) text: String,
-    /// When it happened, or since when it is so, in seconds since 1970.
+    /// The time of the event or the start of the condition, in seconds since the Unix epoch.
     pub(super) at: i64,
-    /// Whether it happened, and may be over.
+    /// `true` for a one-time event, and `false` for an ongoing condition.
     pub(super) is_event: bool,
 }
 
-/// What this node remembers of its own troubles. Ages are times since the start of the node daemon.
+/// This node's current warnings. Durations are relative to the daemon's start.
 #[derive(Debug, Default)]
 pub(super) struct Troubles {
     events: VecDeque<(Trouble, Duration)>,
-    /// What lasts: since when, and when it was last seen.
+    /// The ongoing conditions, each with its start time and the time it was last observed.
     lasting: BTreeMap<String, (i64, Duration)>,
 }
 
 impl Troubles {
-    /// Notes what happened; when it happens again, only the last time counts.
+    /// Records a one-time warning, replacing an earlier one with the same text.
     pub(super) fn happened(&mut self, text: String, at: i64, now: Duration) {
         self.events.retain(|(old, _)| old.text != text);
         self.events.push_back((Trouble { text, at, is_event: true }, now));
@@ -52,14 +54,16 @@ impl Troubles {
         }
     }
 
-    /// Takes what is wrong at present, and returns it with its beginning, then what happened lately.
+    /// Updates the ongoing conditions. Returns them with their start times, followed by the recent
+    /// one-time warnings.
     pub(super) fn update(&mut self, lasting: Vec<String>, at: i64, now: Duration) -> Vec<Trouble> {
         for text in &lasting {
             self.lasting.entry(text.clone()).or_insert((at, now)).1 = now;
         }
         self.lasting.retain(|_, (_, seen)| now.saturating_sub(*seen) <= GAP_MAX);
         self.events.retain(|(_, noted)| now.saturating_sub(*noted) < EVENTS_KEPT);
-        // an event that turns out to last ends when it does
+        // Drop a one-time warning that has become an ongoing condition, so that it disappears when
+        // the condition ends.
         let known = lasting.join("\n");
         self.events.retain(|(event, _)| !known.contains(&event.text));
         let events = self.events.iter().map(|(event, _)| event.clone());
@@ -73,7 +77,7 @@ impl Troubles {
     }
 }
 
-/// Returns what is wrong on this host at present, or between it and others.
+/// Returns the ongoing problems of this host and its connections.
 fn lasting(daemon: &Daemon) -> Vec<String> {
     let core = &daemon.core;
     let log = core.log_stopped();
@@ -104,7 +108,7 @@ fn unconnected(daemon: &Daemon) -> impl Iterator<Item = NodeId> {
     daemon.unconnected.iter().filter(move |(_, since)| late(since)).map(|(node, _)| *node)
 }
 
-/// Returns what this node has done, or cannot do, because others are missing. Each side of a split cluster has its own.
+/// Returns the warnings caused by missing nodes. Each partition of a split cluster has its own.
 pub(super) fn of_this_side(daemon: &mut Daemon) -> Vec<Trouble> {
     let core = &daemon.core;
     let unfenced = core.is_unsafe().then(|| {
@@ -118,7 +122,7 @@ pub(super) fn of_this_side(daemon: &mut Daemon) -> Vec<Trouble> {
     daemon.troubles_of_this_side.update(lasting, at, now)
 }
 
-/// Returns what is wrong on this host.
+/// Returns this host's warnings.
 fn own(daemon: &mut Daemon) -> Vec<Trouble> {
     let lasting = lasting(daemon);
     let (at, now) = (daemon.now().wall.secs(), daemon.began.elapsed());
@@ -128,7 +132,8 @@ fn own(daemon: &mut Daemon) -> Vec<Trouble> {
     daemon.troubles.update(lasting, at, now)
 }
 
-/// Returns how the attribute must change that tells the others of it.
+/// Returns the attribute update that shares this host's warnings, or `None` if they have not
+/// changed.
 pub(super) fn change(daemon: &mut Daemon) -> Option<SetAttribute> {
     let own = own(daemon);
     let node = daemon.core.settings().me;
@@ -144,7 +149,7 @@ pub(super) fn change(daemon: &mut Daemon) -> Option<SetAttribute> {
     })
 }
 
-/// Returns what is wrong in this part of the cluster. Each text begins with the names of those who say it.
+/// Returns the warnings of all members, each prefixed with the names of the nodes that report it.
 pub(super) fn all(daemon: &mut Daemon) -> Vec<Trouble> {
     let own = own(daemon);
     let core = &daemon.core;
@@ -159,7 +164,7 @@ pub(super) fn all(daemon: &mut Daemon) -> Vec<Trouble> {
     together(told, |node| daemon.name(node))
 }
 
-/// Puts together what several nodes say.
+/// Merges identical warnings from several nodes and prefixes each with the node names.
 fn together(told: BTreeMap<NodeId, Vec<Trouble>>, name: impl Fn(NodeId) -> String) -> Vec<Trouble> {
     let mut all: Vec<(Trouble, Vec<String>)> = Vec::new();
     for (node, troubles) in told {

@@ -1,7 +1,8 @@
-//! Who is a peer: certificates from a CA whose key every holder of the authkey can derive.
+//! Authenticates peers with certificates from a CA whose key is derived from the cluster's authkey.
 //!
-//! Each node makes its own certificate at start. Peers check that it comes from this cluster's CA
-//! and names the node they dialled; dates are wide open, so a wrong clock locks nobody out.
+//! Each node issues its own certificate at startup. Peers check that it is signed by this CA and
+//! names the node they connected to. The validity period is very wide, so a wrong clock cannot lock
+//! a node out.
 
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use ring::hkdf;
@@ -9,12 +10,12 @@ use tonic::transport::{Certificate, ClientTlsConfig, Identity, ServerTlsConfig};
 
 use model::NodeId;
 
-/// PKCS#8 (RFC 5208, RFC 8410) around a 32-byte Ed25519 seed.
+/// The PKCS#8 prefix (RFC 5208, RFC 8410) for a 32-byte Ed25519 seed.
 const ED25519_PKCS8_HEAD: [u8; 16] = [
     0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20,
 ];
 
-/// This node's certificate and the CA it checks others by.
+/// This node's certificate and the CA used to verify peers.
 pub(crate) struct Trust {
     cluster: String,
     ca_pem: String,
@@ -28,21 +29,19 @@ impl std::fmt::Debug for Trust {
     }
 }
 
-/// Why no certificate could be made.
+/// An error from creating this node's certificate.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TrustError {
-    /// The key derivation refused.
     #[error("failed to derive the peer key from the authkey")]
     Derive,
-    /// The certificate library refused.
     #[error("failed to make this node's certificate")]
     Certificate(#[from] rcgen::Error),
 }
 
 impl Trust {
-    /// Derives the CA from the authkey and makes a certificate for `me`.
+    /// Derives the CA from the authkey and issues a certificate for `me`.
     ///
-    /// `cluster` tells clusters apart that share an authkey, by its name.
+    /// The name `cluster` distinguishes clusters that share an authkey.
     pub(crate) fn new(authkey: &[u8], cluster: &str, me: NodeId) -> Result<Self, TrustError> {
         let ca_key = derived_key(authkey, cluster)?;
         let mut ca = CertificateParams::new(Vec::<String>::new())?;
@@ -62,14 +61,14 @@ impl Trust {
         })
     }
 
-    /// Returns the configuration for the listener: peers must bring a certificate of the CA.
+    /// Returns the server's TLS configuration, which requires a client certificate from the CA.
     pub(crate) fn server(&self) -> ServerTlsConfig {
         ServerTlsConfig::new()
             .identity(Identity::from_pem(&self.certificate_pem, &self.key_pem))
             .client_ca_root(Certificate::from_pem(&self.ca_pem))
     }
 
-    /// Returns the configuration for dialling a peer: it must be who we mean.
+    /// Returns the client's TLS configuration, which requires the server to identify as `peer`.
     pub(crate) fn client(&self, peer: NodeId) -> ClientTlsConfig {
         ClientTlsConfig::new()
             .ca_certificate(Certificate::from_pem(&self.ca_pem))
@@ -78,8 +77,8 @@ impl Trust {
     }
 }
 
-/// The name in a node's certificate; the cluster's part is hexadecimal, since names of clusters
-/// may hold what a DNS name may not.
+/// Returns the DNS name in a node's certificate. The cluster name is hashed because it may contain
+/// characters that DNS names cannot.
 fn peer_name(cluster: &str, node: NodeId) -> String {
     let digest = ring::digest::digest(&ring::digest::SHA256, cluster.as_bytes());
     let hex: String = digest.as_ref()[..16].iter().map(|b| format!("{b:02x}")).collect();

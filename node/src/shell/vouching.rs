@@ -1,6 +1,6 @@
-//! Tells the daemon that guards this host (`sbd watch`) whether this node may live.
+//! Reports this node's health to the sbd daemon (`sbd watch`).
 //!
-//! A node that says nothing, because it hangs or has ended, is not vouched for.
+//! A node daemon that hangs or exits sends no reports, and sbd treats it as unhealthy.
 
 use std::time::Duration;
 
@@ -13,22 +13,24 @@ use sbd::report;
 use crate::core::vouching::{self, Voucher};
 use crate::core::{Input, NodeCore};
 
-/// How often the daemon that guards this host is told that the cluster was left, until it knows.
+/// The retry interval for notifying sbd of a graceful leave.
 const LEFT_PAUSE: Duration = Duration::from_millis(50);
 
-/// For how long it is told. Its watchdog resets the host if it hangs for longer.
+/// The timeout for notifying sbd of a graceful leave. If sbd hangs for longer, its watchdog resets
+/// the host.
 const LEFT_PATIENCE: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// The node daemon's client for the local sbd daemon.
 #[derive(Debug)]
 pub(super) struct Vouching {
     paths: Paths,
-    /// Each half of a pair has quorum alone.
+    /// `true` if `two_node` is set, so that each of the two nodes has quorum alone.
     two_node: bool,
-    /// The token and the guard from which the other nodes know how long this host lives without them.
+    /// The token timeout and sbd settings from which the last announced watchdog guarantee was
+    /// computed.
     promised: Option<(u64, report::Guard)>,
     voucher: Voucher,
-    /// Who was noted last to obey no shared disk.
+    /// The last saved list of nodes that cannot be fenced through a shared disk.
     unguarded: Option<Vec<String>>,
 }
 
@@ -47,13 +49,13 @@ impl Vouching {
         self.two_node = conf.quorum.two_node;
     }
 
-    /// Tells whether it is time for [`Self::report`].
+    /// Returns `true` if it is time for [`Self::report`].
     pub(super) fn is_due(&self, now: Duration) -> bool {
         self.voucher.is_due(now)
     }
 
-    /// Tells the daemon that guards this host how this node is. `heard`: how long the members have been
-    /// silent.
+    /// Reports this node's cluster state to sbd. `silence` is the time since the members' last
+    /// heartbeats.
     pub(super) fn report(&mut self, now: Duration, core: &NodeCore, heard: Option<Silence>) {
         self.note_unguarded(core.fencer().unguarded());
         if let Some(state) = self.voucher.report(now, core, self.two_node, heard) {
@@ -61,9 +63,10 @@ impl Vouching {
         }
     }
 
-    /// Returns what the other nodes may count on, unless they know it. What they knew of an earlier incarnation of
-    /// this node daemon is void as soon as this one is a member. `token_ms`: the silence after which a peer
-    /// counts as lost now.
+    /// Returns the watchdog guarantee to announce, or `None` if there is nothing new.
+    ///
+    /// An earlier incarnation's guarantee expires when this daemon becomes a member. `token_ms` is
+    /// the current token timeout.
     pub(super) fn promise(&mut self, core: &NodeCore, token_ms: u64) -> Option<Input> {
         if !core.view().members.contains_key(&core.settings().me) {
             return None;
@@ -76,7 +79,7 @@ impl Vouching {
         Some(vouching::promise(guard, token_ms))
     }
 
-    /// Has `sbd message` refuse what would have no effect.
+    /// Saves the nodes that run no sbd daemon, so that `sbd message` can refuse to target them.
     fn note_unguarded(&mut self, nodes: Vec<String>) {
         if self.unguarded.as_ref() == Some(&nodes) {
             return;
@@ -87,9 +90,10 @@ impl Vouching {
         }
     }
 
-    /// This node has left. Only if that was `in_order`, so that nothing of the cluster runs here any more,
-    /// may the host go on: otherwise the other nodes count on its end. A daemon that did not hear of it would
-    /// end the host, so it is told until it has noted it.
+    /// Notifies sbd after this node has left, and retries until sbd confirms. Otherwise sbd would
+    /// reset the host.
+    ///
+    /// If `in_order` is `false`, sbd is not notified, because the other nodes rely on the reset.
     pub(super) async fn end(&self, in_order: bool) {
         let until_noted = async {
             while !report::tell_left(&self.paths) {
@@ -101,12 +105,12 @@ impl Vouching {
                 "sbd does not answer: it may reset this host, although the cluster was left in order"
             );
         }
-        // without a cluster nobody knows
+        // Clear the list, because it cannot be kept up to date outside the cluster.
         let _noted = report::note_unguarded(&self.paths, &[]);
     }
 
     fn tell(&self, state: &ClusterState) {
-        // most hosts have no such daemon
+        // Most hosts do not run sbd, so this is not a warning.
         if let Err(error) = report::tell(&self.paths, state) {
             tracing::trace!(%error, "nobody guards this host");
         }
@@ -124,7 +128,7 @@ mod tests {
     use crate::core::Input;
     use crate::core::testing::{Cluster, FENCED};
 
-    /// Makes a host with these directories, and its corosync.conf.
+    /// Returns the paths of a test host below `root`, and its corosync.conf.
     fn host(root: &tempfile::TempDir) -> (Paths, Conf) {
         let paths = Paths::under(Some(root.path().into()));
         std::fs::create_dir_all(paths.run_dir()).expect("made");

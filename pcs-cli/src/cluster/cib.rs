@@ -1,4 +1,5 @@
-//! Commands of `pcs cluster` about the document: `cib`, `cib-push`, `verify`, `edit`, `status`.
+//! The `pcs cluster` commands that work on the CIB: `cib`, `cib-push`, `verify`, `edit` and
+//! `status`.
 
 use std::path::Path;
 use std::process::Command;
@@ -27,7 +28,7 @@ const SCOPES: [&str; 11] = [
     "tags",
 ];
 
-/// Runs what of `pcs cluster` needs no other node.
+/// Runs the `pcs cluster` commands that need no other node.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let (command, rest) =
         words.split_first().map_or(("", words), |(word, rest)| (word.as_str(), rest));
@@ -52,7 +53,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Takes `scope=SECTION` and `diff-against=FILE` off words.
+/// Parses `[FILE] [scope=SECTION] [diff-against=FILE]` and returns the three values in that order.
 fn options(
     words: &[String],
     command: &'static str,
@@ -111,7 +112,7 @@ fn cib(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Says why a file is not written, without the number of the error.
+/// Returns an I/O error's message without the `(os error N)` suffix.
 fn why(error: &std::io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or_default().to_owned()
@@ -130,7 +131,8 @@ fn read(file: &str) -> Cli<Element> {
     })
 }
 
-/// Returns for how long to wait for a running cluster; none when nobody wants to.
+/// Returns the timeout from `--wait`, or `None` if the option is absent. Rejects `--wait` together
+/// with `-f`.
 pub(super) fn wait(context: &mut Context) -> Cli<Option<std::time::Duration>> {
     let wait = context.wait_quietly()?;
     if wait.is_some() && context.has("-f") {
@@ -204,7 +206,7 @@ fn push(context: &mut Context, words: &[String]) -> Cli {
                 );
             }
             let mut after = before.clone();
-            // only the configuration is anybody's to write; the rest is the cluster's own
+            // Only the configuration section is replaced, because the cluster owns the rest.
             match new.child("configuration") {
                 Some(configuration) => {
                     *after.child_or_insert("configuration") = configuration.clone();
@@ -250,7 +252,7 @@ fn edit(context: &mut Context, words: &[String]) -> Cli {
         let _left = std::fs::remove_file(&path);
         return Err(failed(error));
     }
-    // people set it to more than a program's name: `vim -n`
+    // Run the editor through a shell, because `EDITOR` may include arguments, as in `vim -n`.
     let line = format!("{} \"$1\"", editor.to_string_lossy());
     let status = Command::new("sh").args(["-c", &line, "sh"]).arg(&path).status();
     let edited = std::fs::read_to_string(&path).map_err(failed);
@@ -267,10 +269,10 @@ fn edit(context: &mut Context, words: &[String]) -> Cli {
         }
     };
     if done.is_err() && is_changed {
-        // one wrong letter must not cost the work of an hour
+        // Keep the file, so that a typo does not cost the user all edits.
         print_error(&format!("What you wrote is kept in {}", path.display()));
     } else {
-        // a copy left in the temporary directory harms nobody
+        // A leftover temporary file is harmless.
         let _left = std::fs::remove_file(&path);
     }
     done
@@ -292,8 +294,8 @@ fn put_edited(context: &mut Context, document: &Element, scope: Option<&str>, ed
     Ok(())
 }
 
-/// Writes a file that nobody else may have laid there, and nobody else may read: it may hold
-/// passwords.
+/// Creates a file that only its owner can read, because it may contain passwords. Fails if the path
+/// already exists.
 fn write_new(path: &Path, text: &str) -> std::io::Result<()> {
     use std::io::Write as _;
     use std::os::unix::fs::OpenOptionsExt as _;

@@ -1,4 +1,5 @@
-//! `pcs cluster config`, `corosync`, `sync`, `reload`, `rename`, `authkey`: the file itself.
+//! The `pcs cluster` commands for corosync.conf: `config`, `corosync`, `sync`, `reload`, `rename`
+//! and `authkey`.
 
 use std::path::Path;
 
@@ -23,7 +24,7 @@ fn usage<T>(command: &'static str) -> Cli<T> {
 /// Options of `pcs cluster config show`.
 const SHOWING: [&str; 2] = ["--corosync_conf", "--output-format"];
 
-/// `pcs cluster config …`
+/// Runs `pcs cluster config …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     match words[..] {
@@ -59,7 +60,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Reads the corosync.conf of this host or of `--corosync_conf`, for changing.
+/// Reads this host's corosync.conf, or the file from `--corosync_conf`, in editable form.
 pub(crate) fn document(context: &Context) -> Cli<Document> {
     let conf = hosts::local_conf(context)?;
     Ok(conf.document)
@@ -76,7 +77,7 @@ pub(crate) fn write(path: &Path, document: &Document) -> Cli {
     })
 }
 
-/// Changes corosync.conf: the file of `--corosync_conf`, else that of every node, with a reload.
+/// Edits corosync.conf on all nodes and reloads it. With `--corosync_conf`, edits only that file.
 pub(crate) fn change(
     context: &mut Context,
     edit: impl FnOnce(&mut Document, &mut Context) -> Cli,
@@ -102,7 +103,7 @@ pub(crate) fn change(
     }
     let names: Vec<String> = config::view(&after).nodes.into_iter().map(|node| node.name).collect();
     let peers = hosts::peers(&hosts::known_hosts()?, &names)?;
-    // Members with different files are worse than none with the new one.
+    // Check reachability first, because nodes with different files are worse than no update.
     let peers = reachable(context, peers)?;
     if let Some(dry_run) = context.session.dry_run() {
         dry_run.record_host_steps(planned_send(&peers, &before, &after));
@@ -111,7 +112,7 @@ pub(crate) fn change(
     send(context, &peers, &mut after)
 }
 
-/// Says what [`send`] would do.
+/// Describes the actions of [`send`] for `--plan`.
 pub(crate) fn planned_send(
     peers: &[RemoteHost],
     before: &Document,
@@ -133,11 +134,11 @@ pub(crate) fn changed_lines(before: &str, after: &str) -> Vec<String> {
     changed.map(|line| format!("  {line}")).collect()
 }
 
-/// Sends a corosync.conf to its nodes and lets the running membership take it up.
+/// Increments the version of corosync.conf, sends the file to `peers` and makes them reload it.
 pub(crate) fn send(context: &Context, peers: &[RemoteHost], document: &mut Document) -> Cli {
     raise_version(document);
     let text = document.to_string();
-    // The nodes would refuse it one by one.
+    // Validate the file here, instead of letting each node reject it.
     corosync_conf::load(&text, "the new corosync.conf").or_else(|e| fail(e.to_string()))?;
     let limit = hosts::request_timeout(context);
     progress("Sending updated corosync.conf to nodes...");
@@ -160,7 +161,7 @@ pub(crate) fn send(context: &Context, peers: &[RemoteHost], document: &mut Docum
     Ok(())
 }
 
-/// A file of a higher number is the newer one, whoever has it.
+/// Increments `config_version`, by which nodes recognize the newer file.
 fn raise_version(document: &mut Document) {
     let totem = document.section_mut("totem");
     let version = totem.get("config_version").and_then(|text| text.parse().ok()).unwrap_or(0_u64);
@@ -193,12 +194,12 @@ fn show(context: &mut Context) -> Cli {
     Ok(())
 }
 
-/// Writes an option's value without quotes.
+/// Formats an option's value without JSON quotes.
 pub(crate) fn plain(value: &Json) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// Writes options below a title; nothing where there are none.
+/// Appends a title and its options to `lines`, unless `options` is empty.
 pub(crate) fn section(
     lines: &mut Vec<String>,
     title: &str,
@@ -252,7 +253,7 @@ fn text(view: &ConfigView) -> Vec<String> {
     lines
 }
 
-/// Writes the command that would make this configuration.
+/// Returns the `pcs cluster setup` command that recreates this configuration.
 fn command(view: &ConfigView) -> String {
     let mut lines = vec![format!("pcs cluster setup {}", view.cluster_name)];
     for node in &view.nodes {
@@ -307,7 +308,7 @@ fn update(context: &mut Context, words: &[String]) -> Cli {
     })
 }
 
-/// `pcs cluster corosync [NODE]`: the file as it is there.
+/// Runs `pcs cluster corosync [NODE]`, which prints a node's corosync.conf.
 pub(crate) fn show_file(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--request-timeout"])?;
     let text = match words {
@@ -340,7 +341,7 @@ pub(crate) fn show_file(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// `pcs cluster sync [corosync]`: the file of this host for all of its nodes.
+/// Runs `pcs cluster sync [corosync]`, which copies this host's corosync.conf to all nodes.
 pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
     if words.first().is_some_and(|word| word != "corosync") {
         return usage("sync");
@@ -358,7 +359,7 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
     each(&peers, Request::SetCorosyncConf, &fields, limit, "Succeeded", failure)
 }
 
-/// `pcs cluster reload corosync`
+/// Runs `pcs cluster reload corosync`.
 pub(crate) fn reload(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--request-timeout"])?;
     if words != ["corosync"] {
@@ -374,7 +375,7 @@ pub(crate) fn reload(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// `pcs cluster rename NAME`
+/// Runs `pcs cluster rename NAME`.
 pub(crate) fn rename(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--plan", "--request-timeout", "--skip-offline"])?;
     let [name] = words else { return usage("rename") };
@@ -384,8 +385,8 @@ pub(crate) fn rename(context: &mut Context, words: &[String]) -> Cli {
     })
 }
 
-/// Refuses what members must not see while they run. One that does not answer may run: whether it
-/// does is left to who looks for those that can be reached.
+/// Fails if the cluster is running on any reachable node. The caller must check separately for
+/// unreachable nodes.
 pub(crate) fn none_runs(context: &Context, what: &str) -> Cli {
     let conf = hosts::local_conf(context)?;
     let peers = hosts::peers(&hosts::known_hosts()?, &hosts::node_names(&conf))?;
@@ -407,7 +408,7 @@ pub(crate) fn none_runs(context: &Context, what: &str) -> Cli {
     ))
 }
 
-/// `pcs cluster authkey corosync [FILE]`: a new key of the cluster's traffic for all nodes.
+/// Runs `pcs cluster authkey corosync [FILE]`, which distributes a new cluster key to all nodes.
 pub(crate) fn authkey(context: &mut Context, words: &[String]) -> Cli {
     if words.first().is_none_or(|word| word != "corosync") {
         return usage("authkey");
@@ -423,7 +424,7 @@ pub(crate) fn authkey(context: &mut Context, words: &[String]) -> Cli {
             .or_else(|error| fail(format!("Unable to read '{file}': {error}")))?,
         _ => return usage("authkey"),
     };
-    // corosync's own bounds.
+    // These are corosync's limits for the key length.
     if !(128..=4096).contains(&content.len()) {
         return fail(format!(
             "The key has {} bytes, it must have 128 to 4096; make one with 'pcs cluster authkey \

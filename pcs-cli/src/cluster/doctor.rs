@@ -1,4 +1,5 @@
-//! `pcs cluster doctor`: looks at a set-up before it fails.
+//! The `pcs cluster doctor` command, which checks a cluster for problems before they cause an
+//! outage.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -17,10 +18,10 @@ use crate::hosts;
 use client::peers::{Trouble, ask_all};
 use client::terminal;
 
-/// A host that does not answer in this time is a finding.
+/// The time after which an unresponsive host is reported as a finding.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Runs `pcs cluster doctor`; it ends with 1 when something should be changed.
+/// Runs `pcs cluster doctor`. The exit status is 1 if there are findings.
 pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--output-format"])?;
     if !words.is_empty() {
@@ -61,7 +62,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let findings = facts.findings();
     if !context.as_json(|| &findings)? {
         for finding in &findings {
-            // a remedy stays one line, so that it can be pasted
+            // Wrap only the text. The remedy stays on one line so that it can be pasted.
             let text = format!("* {}\n", finding.text);
             let text = terminal::size()
                 .map_or(text.clone(), |(columns, _)| terminal::folded(&text, columns));
@@ -76,7 +77,8 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     if findings.is_empty() { Ok(()) } else { Err(Failure::Reported) }
 }
 
-/// Returns the nodes that no device can fence. Only root can run the agents with their secrets.
+/// Returns the nodes that no device can fence. Skips the check for non-root users, who cannot read
+/// the agents' secrets.
 fn uncovered(document: &Element, local_node: &str, nodes: &[String]) -> Cli<Vec<Uncovered>> {
     let devices = pengine::fence_devices(document, clock::scheduler().0);
     if devices.is_empty() || nodes.len() < 2 || !nix::unistd::geteuid().is_root() {
@@ -86,9 +88,9 @@ fn uncovered(document: &Element, local_node: &str, nodes: &[String]) -> Cli<Vec<
     hosts::run(fence_coverage::uncovered(document, &devices, (local_node, nodes), &secrets))
 }
 
-/// Returns how long the stops of each resource took.
+/// Returns the durations of past stop operations by resource.
 fn stops() -> BTreeMap<String, Durations> {
-    // only root may read the events; the status section tells less
+    // Only root can read the event files. Other users fall back to the status section.
     let events = event_files::read_with(&hosts::paths().events_dir(), &[r#""action":"stop""#]);
     let mut of_resource: BTreeMap<String, Vec<Event>> = BTreeMap::new();
     for event in events.unwrap_or_default() {
@@ -106,7 +108,7 @@ fn now_ms() -> i64 {
     i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
 }
 
-/// `ocf:heartbeat:IPaddr2`
+/// Returns a primitive's full agent name, such as `ocf:heartbeat:IPaddr2`.
 fn agent(primitive: &Element) -> String {
     let parts = ["class", "provider", "type"].into_iter().filter_map(|name| primitive.get(name));
     parts.collect::<Vec<_>>().join(":")

@@ -8,18 +8,18 @@ use pengine::FenceDevice;
 use stonithd::core::topology;
 use stonithd::coverage;
 
-/// The result of asking each device about each node: by device, then in the order of the nodes.
+/// The results of checking whether a device can fence a node, by device ID and then in node order.
 type Checks = BTreeMap<String, Vec<Result<bool, String>>>;
 
-/// A node that cannot be fenced by a device.
+/// A node that no fence device can fence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Uncovered {
     pub(super) node: String,
-    /// The obstacle of each device that is meant for this node.
+    /// The reason why each device that is configured for this node cannot fence it.
     pub(super) obstacles: Vec<String>,
 }
 
-/// Asks all devices from this host, at the same time, whether they can act on the nodes.
+/// Queries all devices concurrently from this host and returns the nodes that cannot be fenced.
 pub(super) async fn uncovered(
     document: &Element,
     devices: &[FenceDevice],
@@ -34,7 +34,8 @@ pub(super) async fn uncovered(
         tasks.spawn(async move {
             let mut results = coverage::can_fence(&device, &nodes, &secrets).await;
             if !is_usable_here {
-                // The device may be out of this host's reach by design, so a failure here proves nothing.
+                // The device may be unreachable from this host by design, so a failure here proves
+                // nothing.
                 results = results.into_iter().map(|result| result.or(Ok(true))).collect();
             }
             (device.id, results)
@@ -52,7 +53,7 @@ fn judge(
     let mut uncovered = Vec::new();
     for (index, node) in nodes.iter().enumerate() {
         let levels = topology::levels_for(document, node);
-        // `Err(None)` stands for a device that is not meant for this node.
+        // `Err(None)` means that the device is not configured for this node.
         let check = |id: &String| {
             let Some(device) = devices.iter().find(|device| device.id == *id) else {
                 return Err(Some(format!("{id} is in a level, but is disabled or does not exist")));
@@ -88,7 +89,7 @@ fn judge(
 mod tests {
     use super::*;
 
-    /// Judges the nodes `n1` and `n2` with the devices `a` and `b`.
+    /// Returns the coverage problems of nodes `n1` and `n2` with devices `a` and `b`.
     fn judged(
         levels: &str,
         forbidden_on: &str,

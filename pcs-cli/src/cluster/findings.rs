@@ -1,4 +1,4 @@
-//! What could make a cluster fail when it is needed, found before that happens.
+//! The checks of `pcs cluster doctor`.
 
 use std::collections::BTreeMap;
 
@@ -16,41 +16,41 @@ use status::order_circle::Circle;
 
 use super::fence_coverage::Uncovered;
 
-/// Clocks may differ by so much; the logs of two nodes cannot be compared otherwise.
+/// The maximum clock difference between nodes. With more, their logs are hard to compare.
 const CLOCKS_MS: i64 = 2_000;
 
-/// Less free space than this is soon none.
+/// The percentage of free disk space below which a finding is reported.
 const FREE_PERCENT: u8 = 5;
 
-/// How a cluster gets its first fence device.
+/// The remedy for a cluster without a fence device.
 const CREATE_DEVICE: &str =
     "pcs stonith create NAME AGENT OPTION=VALUE... ('pcs stonith list' shows the agents)";
 
-/// What a firewall must let through.
+/// The remedy for a firewall that blocks cluster traffic.
 const OPEN_PORTS: &str =
     "open TCP 2224 and the cluster's port, as a rule 5405, for TCP and UDP between all nodes";
 
-/// Something that should be changed.
+/// A problem and its suggested remedy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Finding {
     pub(super) text: String,
     pub(super) remedy: String,
 }
 
-/// All that is looked at.
+/// The information about the cluster that the checks examine.
 pub(super) struct ClusterFacts<'a> {
     pub(super) document: &'a Element,
     pub(super) explained: &'a [Explanation],
     pub(super) info: &'a LiveInfo,
-    /// `token` of corosync.conf, if the file has one.
+    /// The `token` from corosync.conf, if it is set.
     pub(super) token_ms: Option<u64>,
-    /// How long the stops of each resource took, as far as the journal knows.
+    /// The durations of past stop operations by resource, from the journal.
     pub(super) stops: &'a BTreeMap<String, Durations>,
     /// The nodes that no device can fence.
     pub(super) uncovered: &'a [Uncovered],
-    /// What the hosts say of themselves, or why they do not.
+    /// The facts that each host reported, or the error from requesting them.
     pub(super) hosts: &'a BTreeMap<String, Result<HostFacts, String>>,
-    /// The time here when they were asked, and when all had answered.
+    /// The local times before the hosts were queried and after all had responded.
     pub(super) asked_ms: (i64, i64),
 }
 
@@ -63,7 +63,7 @@ fn token_finding(token_ms: u64) -> Option<Finding> {
 }
 
 impl ClusterFacts<'_> {
-    /// Returns what should be changed, the worst first.
+    /// Runs all checks and returns the findings, most severe first.
     pub(super) fn findings(&self) -> Vec<Finding> {
         let mut all = Vec::from_iter(self.quorum());
         all.extend(self.fencing());
@@ -157,7 +157,7 @@ impl ClusterFacts<'_> {
         all
     }
 
-    /// Two nodes fence each other when neither waits before it acts.
+    /// Checks for a fence race in a two-node cluster in which no device has a delay.
     fn duel(&self) -> Option<Finding> {
         let nodes = self.document.at(&["configuration", "nodes"])?;
         let [one, _] = *nodes.children().filter_map(|node| node.get("uname")).collect::<Vec<_>>()
@@ -230,7 +230,7 @@ impl ClusterFacts<'_> {
         all
     }
 
-    /// Finds the hosts that answer on the port of pcsd, while nothing arrives from them on that of the cluster.
+    /// Finds the hosts whose pcsd responds but from which no cluster traffic arrives.
     fn firewalls(&self) -> Vec<Finding> {
         let is_unheard = |node: &&LiveNode| {
             let heard = self.info.membership.node(node.id);
@@ -308,7 +308,8 @@ impl ClusterFacts<'_> {
             };
             all.push(finding(text, format!("pcs resource explain {id}")));
         }
-        // the status section has only the last stop, and not even that after the next start
+        // Prefer the journal, because the status section keeps only the last stop and drops it at
+        // the next start.
         let usual =
             self.stops.get(id).map(|stops| stops.usual_ms).or_else(|| self.longest(id, "stop"));
         let limit = status::past_text::limit_ms(self.document, id, "stop", 0);
@@ -321,7 +322,7 @@ impl ClusterFacts<'_> {
         all
     }
 
-    /// The longest time that an operation of a resource took, as far as the status knows.
+    /// Returns the longest duration of a resource's operation in the status section.
     fn longest(&self, id: &str, operation: &str) -> Option<u64> {
         let status = self.document.child("status")?;
         let histories = status.descendants().filter(|e| e.name() == "lrm_resource");
@@ -332,8 +333,8 @@ impl ClusterFacts<'_> {
     }
 }
 
-/// Tells whether a resource does not run because it is not meant to: somebody disabled it, or a clone has enough
-/// instances.
+/// Returns `true` if a resource is intentionally not running, for example because it is disabled or
+/// its clone has enough instances.
 fn is_unwanted(account: &NodeAccount) -> bool {
     const REASONS: [&str; 4] = [
         "must be stopped",
@@ -347,7 +348,8 @@ fn is_unwanted(account: &NodeAccount) -> bool {
         .any(|cause| matches!(cause, Cause::BuiltIn { name } if REASONS.contains(&name.as_str())))
 }
 
-/// Tells whether a resource could run on a node if what it must be with were there, too: that can move.
+/// Returns `true` if a resource could run on a node, ignoring the placement of the resources it is
+/// colocated with.
 fn could_run(account: &NodeAccount) -> bool {
     let of_others = |cause: &Cause| {
         matches!(cause, Cause::Colocation { .. } | Cause::Group { .. } | Cause::Container { .. })
@@ -356,7 +358,8 @@ fn could_run(account: &NodeAccount) -> bool {
     account.score.is_some() && own.fold(Score::ZERO, |sum, part| sum + part.score) >= Score::ZERO
 }
 
-/// `5s`, or a list of times with one that is not 0, like `ser1:5s;ser2:0s`
+/// Returns `true` if `text` is a nonzero duration such as `5s`, or a list that contains one, such
+/// as `ser1:5s;ser2:0s`.
 fn is_time(text: &str) -> bool {
     let times = text.split(';').map(|part| part.rsplit(':').next().unwrap_or(part).trim());
     times.filter_map(|time| time.parse().ok()).any(|Interval(ms)| ms > 0)
@@ -443,7 +446,8 @@ mod tests {
         assert!(first(true).starts_with("fencing is off"));
     }
 
-    /// The same set-up with fencing, and a device in front of the end of its resources.
+    /// Returns the test CIB with fencing enabled. `device` replaces the `</resources>` tag and must
+    /// end with it.
     fn fenced_with(device: &str) -> String {
         GOOD.replace(r#"value="false""#, r#"value="true""#).replace("</resources>", device)
     }

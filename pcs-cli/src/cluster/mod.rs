@@ -1,4 +1,4 @@
-//! `pcs cluster`: starting, stopping, enabling and destroying a cluster on its hosts.
+//! The `pcs cluster` commands that start, stop, enable and destroy a cluster on its hosts.
 
 pub(crate) mod cib;
 pub(crate) mod config;
@@ -27,23 +27,24 @@ use crate::host;
 use crate::hosts::{self, progress};
 use client::peers::{Answer, Fields, RemoteHost, Trouble, ask, ask_all, ask_local};
 
-/// Stopping takes as long as the agents need for what runs there; this is the usual bound of a
-/// package's unit, too.
+/// The timeout for stopping the cluster, which depends on how long the agents take. It matches the
+/// usual limit of the systemd unit.
 const STOP_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
-/// How often a host is asked whether it has joined; joining takes about a second.
+/// The polling interval while waiting for a host to join, which takes about a second.
 const JOIN_PAUSE: Duration = Duration::from_millis(100);
 
-/// Who waits longer than this wants to know for what.
+/// The interval between progress messages while a command is waiting.
 const SLOW: Duration = Duration::from_secs(10);
 
-/// Nodes that start together hear each other well within this.
+/// The time allowed for nodes that start together to reach quorum before a missing quorum is
+/// reported.
 const QUORUM_GRACE: Duration = Duration::from_secs(3);
 
-/// `--wait` without a number.
+/// The timeout of `--wait` without a value.
 const WAIT_DEFAULT: Duration = Duration::from_secs(15 * 60);
 
-/// `pcs cluster …`
+/// Runs `pcs cluster …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let Some((first, rest)) = words.split_first() else {
         return Err(Failure::Usage { area: "cluster", command: "" });
@@ -92,12 +93,13 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// `pcs cluster auth`: of the nodes of this cluster; with names it is the old `pcs host auth`.
+/// Runs `pcs cluster auth`, which authenticates this cluster's nodes. With node names, it is the
+/// deprecated form of `pcs host auth`.
 fn auth(context: &mut Context, words: &[String]) -> Cli {
     if context.has("-f") || words.is_empty() {
         context.supports(&["-u", "-p", "--corosync_conf", "--request-timeout"])?;
     } else {
-        // Tutorials end the old command with --force, which meant: even if a token is known.
+        // Accept `--force`, which tutorials pass to the old command to replace a known token.
         let old = ["-u", "-p", "--request-timeout", "--force", "--local", "--name"];
         context.supports(&old)?;
         context.deprecated(
@@ -133,11 +135,11 @@ fn auth(context: &mut Context, words: &[String]) -> Cli {
     host::run_auth(context, &wanted)
 }
 
-/// Whom a command is for.
+/// The hosts that a command applies to.
 enum Target {
     /// This host.
     Here,
-    /// These hosts; `all` of the cluster.
+    /// The listed hosts. `all` is `true` if they were selected with `--all`.
     Hosts { peers: Vec<RemoteHost>, all: bool },
 }
 
@@ -153,7 +155,8 @@ fn target(context: &Context, words: &[String]) -> Cli<Target> {
     Ok(Target::Hosts { peers: hosts::peers(&hosts::known_hosts()?, &names)?, all })
 }
 
-/// Asks hosts for something that each says a line about; fails when any did not do it.
+/// Sends a request to all `peers` and prints `good` for each success. If any host fails, prints
+/// `failure` and the errors.
 pub(crate) fn each(
     peers: &[RemoteHost],
     request: Request,
@@ -189,7 +192,7 @@ pub(crate) fn each(
     Err(Failure::Reported)
 }
 
-/// Says every now and then whom a command still waits for and, where that is known, why.
+/// Periodically prints the hosts that have not responded yet, with the reason if known.
 async fn report_slow(peers: &[RemoteHost], open: &RefCell<BTreeSet<String>>) {
     let nothing = Fields::new();
     loop {
@@ -202,7 +205,7 @@ async fn report_slow(peers: &[RemoteHost], open: &RefCell<BTreeSet<String>>) {
             let state = asked.ok().and_then(|answer| joined(&answer.body));
             let why = state.and_then(|state| state.waiting_for);
             let why = why.map(|why| format!(" ({why})")).unwrap_or_default();
-            // It may have answered meanwhile.
+            // The host may have responded during the status request.
             if open.borrow().contains(&peer.name) {
                 progress(&format!("{}: not done yet{why}...", peer.name));
             }
@@ -210,13 +213,13 @@ async fn report_slow(peers: &[RemoteHost], open: &RefCell<BTreeSet<String>>) {
     }
 }
 
-/// Puts the host's name in front of what it said, once.
+/// Formats an error with the host name as prefix, unless the message already starts with it.
 pub(crate) fn named(name: &str, trouble: &Trouble) -> String {
     let text = trouble.text(name);
     if text.starts_with(&format!("{name}: ")) { text } else { format!("{name}: {text}") }
 }
 
-/// Reads `--wait[=SECONDS]`.
+/// Parses `--wait[=SECONDS]`.
 pub(crate) fn wait_limit(context: &Context) -> Cli<Option<Duration>> {
     if !context.has("--wait") {
         return Ok(None);
@@ -252,7 +255,7 @@ fn start(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Puts the attempt in front of the reason.
+/// Prepends `what` to the message of a failure and returns it as an error.
 fn prefixed<T>(what: &str, failure: Failure) -> Cli<T> {
     Err(match failure {
         Failure::Text(text) => Failure::Text(format!("{what}{text}")),
@@ -260,7 +263,7 @@ fn prefixed<T>(what: &str, failure: Failure) -> Cli<T> {
     })
 }
 
-/// Starts the cluster on hosts and waits, if asked, until they have joined.
+/// Starts the cluster on `peers`. If `wait` is set, waits until they have joined.
 pub(crate) fn start_on(
     peers: &[RemoteHost],
     all: bool,
@@ -303,7 +306,8 @@ fn wait_here(limit: Duration) -> Cli {
     })?
 }
 
-/// Says of a node that is online what it still waits for; a quorum may need a moment longer.
+/// Returns the suffix for a node's "started" message, or `None` if the node is not online or may
+/// still reach quorum shortly.
 fn started(state: &JoinState, begin: Instant) -> Option<String> {
     match &state.waiting_for {
         _ if !state.online => None,
@@ -372,7 +376,7 @@ fn stop(context: &mut Context, words: &[String]) -> Cli {
         "--pacemaker",
         "--corosync",
         "--plan",
-        // it waits in any case; Ansible asks for it
+        // The command always waits, but Ansible passes this option.
         "--wait",
     ])?;
     if context.is_plan() {
@@ -406,7 +410,7 @@ fn stop(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Stops the cluster on this host, and says every now and then what that waits for.
+/// Stops the cluster on this host and periodically prints what the stop is waiting for.
 fn stop_here(request: Request, limit: Duration) -> Cli {
     let (socket, nothing) = (hosts::paths().pcsd_socket(), Fields::new());
     let stopped = hosts::run(async {
@@ -429,8 +433,8 @@ async fn report_stopping(socket: &std::path::Path) {
     }
 }
 
-/// Ends the daemons of this host at once: nothing is stopped in order, and the other nodes take this
-/// one for lost.
+/// Kills the cluster daemons on this host without stopping resources. The other nodes treat this
+/// node as lost.
 fn kill(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&[])?;
     if !words.is_empty() {
@@ -445,13 +449,13 @@ fn flag(name: &'static str, set: bool) -> Fields {
     if set { vec![(name, "1".to_owned())] } else { Fields::new() }
 }
 
-/// Stops the cluster on hosts. All are asked at once, so that a stop of everything is one
-/// decision: with `all`, each node knows that every other one leaves too.
+/// Stops the cluster on all `peers` concurrently. With `all`, the nodes treat this as a single
+/// cluster-wide shutdown.
 pub(crate) fn stop_on(peers: &[RemoteHost], all: bool, limit: Duration) -> Cli {
     let failure = if all { "unable to stop all nodes" } else { "unable to stop nodes" };
     let mut fields = Fields::new();
-    // Nodes that cannot be reached have not been asked, and whoever waits for them would wait
-    // for ever; so they are found out first.
+    // Find unreachable nodes first. They cannot receive the request, so a cluster-wide shutdown
+    // would wait for them.
     let mut absent = Vec::new();
     if all {
         let nothing = |_: &RemoteHost| Fields::new();
@@ -529,7 +533,7 @@ fn destroy(context: &mut Context, words: &[String]) -> Cli {
     each(&peers, Request::ClusterDestroy, &Fields::new(), limit, good, failure)
 }
 
-/// Asks a person at a terminal; a script has thought about it.
+/// Prompts for confirmation if standard input is a terminal. Scripts are not prompted.
 fn confirm_destroy(context: &Context) -> Cli {
     use std::io::IsTerminal as _;
     if context.has("--yes") || context.force() || !std::io::stdin().is_terminal() {

@@ -1,4 +1,4 @@
-//! `pcs cluster node` and `pcs cluster link`: members and links that come and go.
+//! The `pcs cluster node` and `pcs cluster link` commands, which add and remove nodes and links.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::hosts::{self, progress};
 use crate::stonith::sbd_service;
 use client::peers::{Fields, RemoteHost};
 
-/// `pcs cluster node …`
+/// Runs `pcs cluster node …`.
 pub(crate) fn node(context: &mut Context, words: &[String]) -> Cli {
     match words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         Some(("add", rest)) => add(context, rest),
@@ -29,14 +29,14 @@ pub(crate) fn node(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// `pcs cluster node rename-corosync OLD NEW`: while the cluster is stopped.
+/// Runs `pcs cluster node rename-corosync OLD NEW`, which requires a stopped cluster.
 fn rename(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--request-timeout", "--skip-offline"])?;
     let [old, new] = words else {
         return Err(Failure::Usage { area: "cluster", command: "node rename-corosync" });
     };
     none_runs(context, "rename a node of the cluster")?;
-    // The hosts keep the names under which they are known.
+    // Contact the hosts under their old names, for which the tokens are stored.
     let names = hosts::node_names(&hosts::local_conf(context)?);
     let peers = reachable(context, hosts::peers(&hosts::known_hosts()?, &names)?)?;
     let mut conf = document(context)?;
@@ -119,7 +119,7 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
         ));
         return brought;
     }
-    // The members first: they must know the newcomer before it speaks.
+    // Update the existing members first, so that they know the new node before it sends traffic.
     send(context, &members, &mut conf)?;
     steps.put(&[(FileKind::CorosyncConf, conf.to_string().into_bytes())])?;
     if let Some(settings) = &sbd {
@@ -137,7 +137,7 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Returns the cluster's keys as they are on this host.
+/// Reads the cluster's keys from this host.
 fn keys() -> Cli<Vec<(FileKind, Vec<u8>)>> {
     let paths = hosts::paths();
     let files = [
@@ -179,7 +179,7 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
         context.with_reports(|reports| members::remove_nodes(&mut conf, &absent, reports))?;
         send(context, &still, &mut conf)?;
     }
-    // One after the other: after each of them those who stay count anew how many are needed.
+    // Remove the nodes one at a time, so that the remaining nodes recalculate quorum after each.
     for peer in &leaving {
         Steps { peers: std::slice::from_ref(peer), limit }.destroy()?;
         still.retain(|other| other.name != peer.name);
@@ -187,7 +187,7 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
         context.with_reports(|reports| members::remove_nodes(&mut conf, name, reports))?;
         send(context, &still, &mut conf)?;
     }
-    // One node is enough to change the document, whichever answers.
+    // Any one reachable node can remove the nodes from the CIB.
     let fields = vec![("data_json", hosts::json(&words)?)];
     let mut troubles = Vec::new();
     for peer in &staying {
@@ -207,7 +207,7 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// `pcs cluster link …`
+/// Runs `pcs cluster link …`.
 pub(crate) fn link(context: &mut Context, words: &[String]) -> Cli {
     match words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         Some(("add", rest)) => add_link(context, rest),
@@ -228,14 +228,14 @@ fn remove_links(context: &mut Context, words: &[String], command: &'static str) 
     })
 }
 
-/// Reads `NODE=ADDRESS… [options OPTION=VALUE…]`.
+/// Parses `NODE=ADDRESS… [options OPTION=VALUE…]`.
 fn link_words(words: &[String]) -> Cli<(BTreeMap<String, String>, Pairs)> {
     let end = words.iter().position(|word| word == "options").unwrap_or(words.len());
     let addresses = pairs(&words[..end])?.into_iter().collect();
     Ok((addresses, pairs(words.get(end + 1..).unwrap_or_default())?))
 }
 
-/// `LINK [NODE=ADDRESS…] [options OPTION=VALUE…]`
+/// Runs `pcs cluster link update LINK [NODE=ADDRESS…] [options OPTION=VALUE…]`.
 fn update_link(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--plan", "--request-timeout", "--skip-offline"])?;
     if words.len() < 2 {

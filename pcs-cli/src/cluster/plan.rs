@@ -1,4 +1,5 @@
-//! What the cluster would make of nodes that leave or come, and of failures that are forgotten.
+//! Predicts, for `--plan`, the cluster's reaction to nodes stopping, starting or being fenced, and
+//! to resource cleanups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +10,8 @@ use status::{clock, facts};
 
 use crate::context::{Cli, Context, Failure, fail};
 
-/// Plans what nodes lead to that leave: those named, all with `--all`, else this one.
+/// Predicts the effect of stopping the named nodes, all nodes with `--all`, or by default this
+/// node.
 pub(crate) fn stop(context: &mut Context, words: &[String]) -> Cli {
     let nodes = nodes(context, words)?;
     let (now, _) = clock::scheduler();
@@ -29,7 +31,7 @@ pub(crate) fn stop(context: &mut Context, words: &[String]) -> Cli {
     })
 }
 
-/// Plans what nodes lead to that come.
+/// Predicts the effect of starting nodes.
 pub(crate) fn start(context: &mut Context, words: &[String]) -> Cli {
     let nodes = nodes(context, words)?;
     let votes = Votes::after(context, |name, is_here| is_here || nodes.contains(name))?;
@@ -52,14 +54,14 @@ pub(crate) fn start(context: &mut Context, words: &[String]) -> Cli {
                 state.set(name, value);
             }
             if !joined {
-                // a new life: nothing runs there, and nothing is known
+                // A freshly started node has no operation history or attributes.
                 state.retain_children(|_| false);
             }
         }
     })
 }
 
-/// Plans what the fencing of a node leads to.
+/// Predicts the effect of fencing a node.
 pub(crate) fn fence(context: &mut Context, words: &[String]) -> Cli {
     let [_] = words else {
         return Err(Failure::Usage { area: "stonith", command: "fence" });
@@ -77,7 +79,8 @@ pub(crate) fn fence(context: &mut Context, words: &[String]) -> Cli {
     })
 }
 
-/// Changes a document as if nodes had come or gone.
+/// Marks the nodes in `up` as online and those in `down` as offline in the CIB, and updates its
+/// quorum flag.
 pub(crate) fn pretend(cib: &mut Element, up: &[String], down: &[String]) -> Cli {
     if up.is_empty() && down.is_empty() {
         return Ok(());
@@ -100,7 +103,7 @@ pub(crate) fn pretend(cib: &mut Element, up: &[String], down: &[String]) -> Cli 
     Ok(())
 }
 
-/// Plans what comes of failures, or all of the history, being forgotten.
+/// Predicts the effect of clearing failures or, with `refresh`, the whole operation history.
 pub(crate) fn forget(
     context: &mut Context,
     resource: Option<&str>,
@@ -112,18 +115,19 @@ pub(crate) fn forget(
     })
 }
 
-/// The votes of the nodes that would be here.
+/// The vote counts of the predicted membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Votes {
     total: u32,
     expected: u32,
     needed: u32,
-    /// They are half of all, and the half that goes on.
+    /// `true` if the nodes have exactly half the votes and win the tie breaker.
     is_half_that_stays: bool,
 }
 
 impl Votes {
-    /// Counts the votes of those nodes for which `stays` says yes; it is told who is here now.
+    /// Counts the votes of the nodes that `stays` accepts. `stays` receives a node's name and
+    /// whether it is online now.
     fn after(context: &mut Context, stays: impl Fn(&str, bool) -> bool) -> Cli<Self> {
         if !context.is_live() {
             return Ok(Self::of_document(&context.cib()?, stays));
@@ -143,14 +147,14 @@ impl Votes {
         })
     }
 
-    /// A file says nothing of votes: each node has one.
+    /// Counts votes from the CIB alone, assuming one vote per node.
     fn of_document(cib: &Element, stays: impl Fn(&str, bool) -> bool) -> Self {
         let nodes = facts::seen(cib).status.nodes;
         let members = || nodes.iter().filter(|node| node.kind == NodeKind::Member);
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let expected = count(members().count());
         let total = count(members().filter(|node| stays(&node.name, node.online)).count());
-        // one node of a pair goes on alone
+        // In a two-node cluster, one node has quorum alone.
         let needed = if expected == 2 { 1 } else { expected / 2 + 1 };
         Self { total, expected, needed, is_half_that_stays: false }
     }
@@ -159,7 +163,8 @@ impl Votes {
         self.total >= self.needed || self.is_half_that_stays
     }
 
-    /// Plans a change of the status section after which these votes count.
+    /// Predicts the effect of the status change `event` under these votes, and warns if quorum
+    /// would be lost.
     fn plan(self, context: &mut Context, event: impl FnOnce(&mut Element)) -> Cli {
         let Self { total, expected, needed, .. } = self;
         let had_quorum = context.cib()?.get("have-quorum").is_some_and(model::is_true);

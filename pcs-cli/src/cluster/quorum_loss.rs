@@ -1,4 +1,4 @@
-//! Whether the other nodes could still act when some are stopped or removed.
+//! Checks that stopping or removing nodes does not cost the remaining nodes their quorum.
 
 use client::peers::{Answer, Fields, RemoteHost, ask};
 use pcs::cluster::protocol::{QuorumState, Request};
@@ -6,22 +6,23 @@ use pcs::cluster::protocol::{QuorumState, Request};
 use crate::context::{Cli, Context, fail};
 use crate::hosts;
 
-/// Refuses to stop this node if the others could not act without it.
+/// Fails if stopping this node would cost the other nodes their quorum.
 pub(super) fn refuse_for_this_node(context: &Context) -> Cli {
-    // A node that cannot be asked has nothing to lose.
+    // If the local node cannot report its quorum state, assume that stopping it costs no vote.
     let Ok(body) = hosts::local(Request::GetQuorumInfo, Fields::new(), hosts::LOCAL_TIMEOUT) else {
         return Ok(());
     };
     let Ok(state) = serde_json::from_str::<QuorumState>(&body) else { return Ok(()) };
     let Some(local) = state.local.clone() else { return Ok(()) };
     if state.takes_tie_breaker && state.members.len() == 2 {
-        // Only the node that stays knows whether its version takes the tie breaker over.
+        // Query the remaining node, because only it knows whether its version takes over the tie
+        // breaker.
         return refuse_for_names(context, &[local]);
     }
     refuse(&state, &[local])
 }
 
-/// Refuses to stop nodes if the others could not act without them.
+/// Fails if stopping the `leaving` nodes would cost the other nodes their quorum.
 pub(super) fn refuse_for(context: &Context, leaving: &[RemoteHost]) -> Cli {
     let names: Vec<String> = leaving.iter().map(|peer| peer.name.clone()).collect();
     refuse_for_names(context, &names)
@@ -31,7 +32,7 @@ fn refuse_for_names(context: &Context, leaving: &[String]) -> Cli {
     let Ok(conf) = hosts::local_conf(context) else { return Ok(()) };
     let known = hosts::known_hosts()?;
     let mut peers = hosts::peers(&known, &hosts::node_names(&conf)).unwrap_or_default();
-    // Any node will do, those that stay first.
+    // Any node can report the quorum state, but prefer those that stay.
     peers.sort_by_key(|peer| leaving.contains(&peer.name));
     let nothing = Fields::new();
     for peer in &peers {
@@ -52,7 +53,7 @@ fn refuse(state: &QuorumState, leaving: &[String]) -> Cli {
         .sum();
     let leaves = |name: &String| leaving.contains(name);
     let everybody_leaves = state.members.keys().all(leaves);
-    // who is away already takes no vote along
+    // Stopping a node that is already offline costs no vote.
     let nobody_leaves = !state.members.keys().any(leaves);
     let keeps_quorum = left >= state.quorum || state.takes_tie_breaker;
     if !state.quorate || everybody_leaves || nobody_leaves || keeps_quorum {
@@ -103,7 +104,8 @@ mod tests {
 
     #[test]
     fn who_is_away_already_takes_no_quorum_along() {
-        // what 'pcs quorum recover b c' leaves: it acts, with fewer votes than are usually needed
+        // After `pcs quorum recover b c`, the node is quorate with fewer votes than normally
+        // required.
         let survivor = state(&[("a", 1)], 2);
         assert!(may_stop(&survivor, &["b", "c"]));
         assert!(may_stop(&survivor, &[]), "their hosts do not answer");

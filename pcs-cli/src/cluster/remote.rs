@@ -1,4 +1,4 @@
-//! `pcs cluster node add-remote`, `add-guest` and their opposites.
+//! The `pcs cluster node` commands that add and remove remote and guest nodes.
 
 use pcs::remote;
 use pcs::resource::create::Request;
@@ -10,7 +10,7 @@ fn usage(command: &'static str) -> Failure {
     Failure::Usage { area: "cluster", command }
 }
 
-/// Runs what of `pcs cluster node` is about nodes that are resources.
+/// Runs the `pcs cluster node` commands for remote and guest nodes, and `rename-cib` and `clear`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let (command, rest) =
         words.split_first().map_or(("", words), |(word, rest)| (word.as_str(), rest));
@@ -27,7 +27,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Remote executors come later: until then only a file can name them.
+/// Fails on a live cluster, because remote and guest nodes are supported only in CIB files (`-f`).
 fn check_live(context: &Context) -> Cli {
     if context.is_live() {
         return fail(
@@ -106,7 +106,7 @@ fn remove(context: &mut Context, words: &[String], command: &'static str, remove
     context.wait_until_done(wait)
 }
 
-/// `pcs cluster node rename-cib OLD NEW`
+/// Runs `pcs cluster node rename-cib OLD NEW`.
 fn rename(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-f", "--force"])?;
     let [old, new] = words else { return Err(usage("node rename-cib")) };
@@ -122,7 +122,7 @@ fn rename(context: &mut Context, words: &[String]) -> Cli {
     context.change(|env| pcs::rename::rename_node(env, old, new))
 }
 
-/// `pcs cluster node clear NODE`: one that is gone, but not from the document.
+/// Runs `pcs cluster node clear NODE`, which deletes a removed node's entries from the CIB.
 fn clear(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force"])?;
     let [name] = words else { return Err(usage("node clear")) };

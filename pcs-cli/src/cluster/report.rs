@@ -1,4 +1,4 @@
-//! `pcs cluster report`: everything that is needed to understand what happened, of all nodes, in one
+//! The `pcs cluster report` command, which collects diagnostic data from all nodes into one
 //! archive. Secrets are masked.
 
 use std::io::Write as _;
@@ -24,16 +24,17 @@ use client::peers::{Fields, RemoteHost, ask_all};
 use client::replace::replace_with_mode;
 use client::tarball::{self, Packed};
 
-/// Gathering of large logs takes a while.
+/// The default request timeout. It is long because collecting large logs is slow.
 const LIMIT: std::time::Duration = std::time::Duration::from_secs(300);
 
-/// Inputs of the scheduler that are taken, newest first; each says the whole state.
+/// The maximum number of scheduler inputs to include, newest first. Each contains the whole cluster
+/// state.
 const INPUTS_MAX: usize = 100;
 
-/// The newest entries of the journal that are taken.
+/// The `journalctl` option that limits the report to the newest entries.
 const JOURNAL_LINES: &str = "--lines=50000";
 
-/// From when to when.
+/// The time range that a report covers.
 #[derive(Clone, Copy, Debug)]
 struct Span {
     from: Timestamp,
@@ -46,7 +47,7 @@ impl Span {
     }
 }
 
-/// Reads the value of an option that takes a time.
+/// Parses the value of an option that takes a time.
 pub(crate) fn moment(text: &str) -> Cli<Timestamp> {
     match typed_time::parse(text) {
         Some(time) => Ok(time),
@@ -54,7 +55,7 @@ pub(crate) fn moment(text: &str) -> Cli<Timestamp> {
     }
 }
 
-/// `pcs cluster report [--from T [--to T]] DEST`
+/// Runs `pcs cluster report [--from T [--to T]] DEST`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&[
         "--force",
@@ -106,7 +107,8 @@ fn pack(files: &[Packed]) -> Cli<Vec<u8>> {
         .or_else(|error| fail(format!("unable to pack the report: {error}")))
 }
 
-/// Gathers what every node has; one that can't be asked is named in the report.
+/// Collects the reports of all nodes into one archive. Unreachable nodes are listed in
+/// `missing.txt`.
 fn of_all(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
     let known = hosts::known_hosts()?;
     let (mut peers, mut missing) = (Vec::new(), Vec::new());
@@ -146,7 +148,8 @@ fn of_all(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
         print_error(&format!("Warning: {why}"));
     }
     if files.is_empty() {
-        // the hosts of a cluster that is not authenticated; what is here is better than nothing
+        // No node responded, perhaps because the hosts are not authenticated, so report the local
+        // data at least.
         files = gather(context, span);
     }
     if !missing.is_empty() {
@@ -156,7 +159,7 @@ fn of_all(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
     pack(&files)
 }
 
-/// Gathers what this host has.
+/// Collects the report files of this host.
 fn gather(context: &mut Context, span: Span) -> Vec<Packed> {
     let paths = hosts::paths();
     let running = checkpoint::running_document(context);
@@ -185,7 +188,7 @@ fn gather(context: &mut Context, span: Span) -> Vec<Packed> {
     };
     add("config.txt", config::document(&configuration).join("\n") + "\n");
     for (name, path) in [("pacemaker.log", paths.pacemaker_log()), ("pcsd.log", paths.pcsd_log())] {
-        // the newest of the former ones, since a large log has just given its name to a new one
+        // Include the newest rotated file too, because the log may have just been rotated.
         let newest: Vec<PathBuf> = exec::log::with_former(&path).take(2).collect();
         let both = newest.iter().rev().flat_map(std::fs::read).collect::<Vec<_>>();
         if !both.is_empty() {
@@ -211,7 +214,7 @@ fn gather(context: &mut Context, span: Span) -> Vec<Packed> {
     files
 }
 
-/// Returns the system's journal of that time, where the services and the kernel say why they failed.
+/// Returns the systemd journal for the time range, which has the errors of services and the kernel.
 fn journal(span: Span) -> Option<String> {
     let (since, until) = (
         format!("--since=@{}", span.from.as_second()),
@@ -256,7 +259,7 @@ fn known_secrets(
     scrubber
 }
 
-/// Masks the cluster's key, which corosync.conf may contain.
+/// Masks the cluster key and any other secrets in the text of corosync.conf.
 fn without_key(conf: &str) -> String {
     let mask = |line: &str| match line.split_once(':') {
         Some((name, _)) if name.trim_start_matches(['#', ' ', '\t']).trim_end() == "key" => {
@@ -281,7 +284,7 @@ fn about_host() -> String {
     text
 }
 
-/// Returns what a command of pcs prints, errors included.
+/// Runs a pcs command and returns its standard output and standard error.
 fn said(words: &[&str]) -> String {
     let printed = std::env::current_exe().and_then(|program| {
         std::process::Command::new(program).args(["pcs", "--hints=never"]).args(words).output()
@@ -296,7 +299,7 @@ fn said(words: &[&str]) -> String {
     }
 }
 
-/// Returns the newest inputs of the scheduler of that time, each with its name in the report.
+/// Returns the newest scheduler inputs in the time range, each with its file name in the report.
 fn inputs(span: Span) -> Vec<(String, PathBuf)> {
     let entries = std::fs::read_dir(hosts::paths().pengine_dir()).into_iter().flatten().flatten();
     let mut found: Vec<(SystemTime, PathBuf)> = entries
@@ -314,7 +317,8 @@ fn inputs(span: Span) -> Vec<(String, PathBuf)> {
         .collect()
 }
 
-/// Keeps the lines of a log that are of that time; a line without one goes with that before it.
+/// Returns the log lines in the time range. A line without a timestamp belongs to the previous
+/// line.
 fn within(log: &str, span: Span) -> String {
     let mut inside = false;
     let mut text = String::new();

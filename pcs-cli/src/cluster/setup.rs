@@ -1,4 +1,5 @@
-//! `pcs cluster setup`: from hosts that know each other to a cluster, or only to its file.
+//! The `pcs cluster setup` command, which creates a cluster from authenticated hosts or only writes
+//! its corosync.conf.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,12 +18,12 @@ use crate::hosts::{self, progress};
 use crate::words::Sections;
 use client::peers::{Answer, Fields, RemoteHost, Trouble, ask_all};
 
-/// Looking at a host without changing anything.
+/// The timeout of the read-only host check.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(15);
 
 const LIVE_OPTIONS: [&str; 4] = ["--enable", "--no-keys-sync", "--start", "--wait"];
 
-/// `pcs cluster setup …`
+/// Runs `pcs cluster setup …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let to_file = context.has("--corosync_conf");
     let mut supported = vec![
@@ -38,7 +39,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "--wait",
     ];
     if !to_file {
-        // The file is made by new scripts only, so the old spelling is for hosts.
+        // Old scripts never use `--corosync_conf`, so accept the deprecated `--name` only without
+        // it.
         supported.push("--name");
     }
     for old in ["--addr0", "--addr1", "--transport", "--token"] {
@@ -68,7 +70,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if to_file { write_file(context, setup) } else { set_up(context, setup) }
 }
 
-/// Says how an option of old versions is spelt today.
+/// Returns a hint that names the replacement for a removed option.
 fn instead_of(old: &str) -> &'static str {
     match old {
         "--token" => "use 'totem token=MILLISECONDS' instead",
@@ -77,7 +79,7 @@ fn instead_of(old: &str) -> &'static str {
     }
 }
 
-/// Reads `NAME NODE [addr=A]… [transport …] [totem …] [quorum …]`.
+/// Parses `NAME NODE [addr=A]… [transport …] [totem …] [quorum …]`.
 fn parse(words: &[String]) -> Cli<Setup> {
     let usage = || Failure::Usage { area: "cluster", command: "setup" };
     let (name, rest) =
@@ -93,7 +95,7 @@ fn parse(words: &[String]) -> Cli<Setup> {
     Ok(setup)
 }
 
-/// Reads the nodes and their addresses.
+/// Parses the nodes and their addresses.
 fn nodes(words: &[String]) -> Cli<Vec<NewNode>> {
     let mut named: Vec<(&String, Vec<&String>)> = Vec::new();
     for word in words {
@@ -112,7 +114,7 @@ fn nodes(words: &[String]) -> Cli<Vec<NewNode>> {
     named.into_iter().map(|(name, options)| node(name, &options)).collect()
 }
 
-/// Reads what is said of a node.
+/// Parses the options of one node.
 fn node(name: &str, options: &[&String]) -> Cli<NewNode> {
     let mut node = NewNode { name: name.to_owned(), addresses: Vec::new() };
     let mut unknown = Vec::new();
@@ -130,7 +132,7 @@ fn node(name: &str, options: &[&String]) -> Cli<NewNode> {
     fail(format!("Unknown options {} for node '{name}'", quoted(unknown)))
 }
 
-/// Reads `TYPE [options] [link …]… [compression …] [crypto …]`.
+/// Parses `TYPE [options] [link …]… [compression …] [crypto …]`.
 fn transport(setup: &mut Setup, words: &[String]) -> Cli {
     let Some((kind, rest)) = words.split_first() else {
         return fail("Transport type not defined");
@@ -152,7 +154,7 @@ fn document(context: &Context, setup: &mut Setup) -> Cli<Document> {
     context.with_reports(|reports| corosync_conf(setup, context.force(), reports))
 }
 
-/// Only writes corosync.conf.
+/// Writes corosync.conf to the `--corosync_conf` path without contacting any host.
 fn write_file(context: &mut Context, mut setup: Setup) -> Cli {
     let path = hosts::corosync_conf_path(context);
     let known = hosts::known_hosts()?;
@@ -184,8 +186,8 @@ fn no_addresses(host: &str, used: &str) -> String {
     format!("No addresses specified for host '{host}', using '{used}'")
 }
 
-/// Makes the hosts members of a new cluster. Everything that can be checked is checked first;
-/// corosync.conf goes last, because its presence makes a host a member.
+/// Creates a new cluster on the hosts. All checks run first. corosync.conf is written last, because
+/// its presence makes a host a member.
 fn set_up(context: &mut Context, mut setup: Setup) -> Cli {
     let wait = wait_limit(context)?;
     let start = context.has("--start");
@@ -242,8 +244,8 @@ fn set_up(context: &mut Context, mut setup: Setup) -> Cli {
     Ok(())
 }
 
-/// Says what becomes of hosts that are made members: two lines before corosync.conf is written, the
-/// rest behind it.
+/// Describes the steps of adding hosts for `--plan`. The caller inserts the corosync.conf step
+/// after the first two lines.
 pub(crate) fn planned_members(context: &Context, names: &[String], new: bool) -> Vec<String> {
     let names = names.join(", ");
     let keys = if new { "new keys" } else { "the cluster's keys" };
@@ -273,7 +275,7 @@ fn unresolvable(nodes: &[NewNode]) -> BTreeSet<String> {
         .collect()
 }
 
-/// Looks at every host before anything is changed anywhere.
+/// Checks that all hosts are reachable, have the same version and are not in a cluster yet.
 pub(crate) fn check_hosts(context: &Context, peers: &[RemoteHost]) -> Cli {
     let mut answers: BTreeMap<String, Result<Answer, Trouble>> = BTreeMap::new();
     let nothing = |_: &RemoteHost| Fields::new();

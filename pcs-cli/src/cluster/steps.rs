@@ -1,4 +1,4 @@
-//! What the commands on several hosts have in common: who answers, and the changes there.
+//! Shared steps of commands that change several hosts: reachability checks and file distribution.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,16 +16,16 @@ use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use client::peers::{Answer, Fields, RemoteHost, Trouble, ask_all};
 
-/// As long as corosync's and pacemaker's own tools make them.
+/// The key length, which is the same as corosync's and Pacemaker's tools use.
 const KEY_BYTES: usize = 256;
 
-/// Returns the hosts that answer; with one that does not, only `--skip-offline` goes on.
+/// Returns the reachable hosts. An unreachable host is an error unless `--skip-offline` is given.
 pub(crate) fn reachable(context: &Context, peers: Vec<RemoteHost>) -> Cli<Vec<RemoteHost>> {
     present(context, peers, |_| true)
 }
 
-/// Returns the hosts that gave no trouble of the kind `counts` tells; with one that did, only
-/// `--skip-offline` goes on.
+/// Returns `peers` without the hosts whose check fails with an error that `counts` accepts. Such a
+/// host is an error unless `--skip-offline` is given.
 pub(crate) fn present(
     context: &Context,
     peers: Vec<RemoteHost>,
@@ -53,8 +53,8 @@ pub(crate) fn present(
     Ok(peers.into_iter().filter(|peer| !absent.contains_key(&peer.name)).collect())
 }
 
-/// Sends a request to all hosts, with fields for each. Prints `good` for each host that carried it out, and an error
-/// for each other one.
+/// Sends a request to all hosts, with separate fields for each. Prints `good` for each success and
+/// an error for each failure.
 pub(crate) fn tell_each(
     context: &Context,
     peers: &[RemoteHost],
@@ -76,31 +76,30 @@ pub(crate) fn tell_each(
     Err(Failure::Reported)
 }
 
-/// Reads `NAME=VALUE`s; options are written in the order of the alphabet.
+/// Parses `NAME=VALUE` arguments and sorts them by name.
 pub(crate) fn pairs(words: &[String]) -> Cli<Pairs> {
     let mut pairs = crate::words::pairs(words)?;
     pairs.sort();
     Ok(pairs)
 }
 
-/// Makes random bytes.
+/// Fills `bytes` with secure random data.
 pub(crate) fn random(bytes: &mut [u8]) -> Cli {
     use ring::rand::SecureRandom as _;
     ring::rand::SystemRandom::new().fill(bytes).or_else(|_| fail("the kernel gave no random bytes"))
 }
 
-/// Makes a new number for a cluster.
+/// Generates a random cluster UUID.
 pub(crate) fn new_uuid() -> Cli<String> {
     let mut bytes = [0; 16];
     random(&mut bytes)?;
     Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
 }
 
-/// The changes, on all hosts at once, a kind after the other.
+/// Runs setup steps on several hosts. Each step runs on all hosts concurrently.
 pub(crate) struct Steps<'a> {
-    /// The hosts.
     pub(crate) peers: &'a [RemoteHost],
-    /// What each request may take.
+    /// The timeout of each request.
     pub(crate) limit: Duration,
 }
 
@@ -109,7 +108,8 @@ impl Steps<'_> {
         quoted(self.peers.iter().map(|peer| &peer.name))
     }
 
-    /// Makes a new cluster of the hosts.
+    /// Creates a new cluster on the hosts: destroys any old one, then sends new keys and
+    /// corosync.conf.
     pub(super) fn distribute(&self, known: &KnownHosts, document: &Document) -> Cli {
         self.destroy()?;
         self.tell_hosts(known)?;
@@ -124,12 +124,12 @@ impl Steps<'_> {
         self.put_all(&[(FileKind::CorosyncConf, document.to_string().into_bytes())], Some(""))
     }
 
-    /// Ends what runs on the hosts and takes their files away.
+    /// Stops the cluster on the hosts and deletes its files.
     pub(crate) fn destroy(&self) -> Cli {
         self.destroy_with(&Fields::new())
     }
 
-    /// Does the same for a cluster that is put back at once: it goes on to start with its hosts, if it did.
+    /// Destroys the cluster before a restore, but keeps it enabled at boot if it was.
     pub(crate) fn destroy_to_restore(&self) -> Cli {
         self.destroy_with(&vec![("restores", "1".to_owned())])
     }
@@ -142,7 +142,7 @@ impl Steps<'_> {
         each(self.peers, Request::ClusterDestroy, fields, limit, good, failure)
     }
 
-    /// Lets the hosts know each other.
+    /// Sends the known hosts and their tokens to all hosts.
     pub(crate) fn tell_hosts(&self, known: &KnownHosts) -> Cli {
         let change = KnownHostsChange {
             known_hosts_add: known.known_hosts.clone(),
@@ -152,12 +152,12 @@ impl Steps<'_> {
         self.quietly(Request::KnownHostsChange, vec![("data_json", data)])
     }
 
-    /// Takes pcsd's settings of an earlier cluster away.
+    /// Removes the pcsd settings of an earlier cluster.
     pub(crate) fn remove_settings(&self) -> Cli {
         self.take(FileKind::PcsdSettings)
     }
 
-    /// Takes a file away from the hosts.
+    /// Removes a file from the hosts.
     pub(crate) fn take(&self, kind: FileKind) -> Cli {
         progress(&format!("Requesting remove '{}' from {}", kind.label(), self.names()));
         let request = FileRequest::of(kind);
@@ -166,13 +166,13 @@ impl Steps<'_> {
         self.files(Request::RemoveFile, fields, &[kind], "successful removal")
     }
 
-    /// Puts files on the hosts.
+    /// Sends files to the hosts.
     pub(crate) fn put(&self, files: &[(FileKind, Vec<u8>)]) -> Cli {
         self.put_all(files, None)
     }
 
-    /// Puts files on the hosts; with `birth` they are those of a cluster that begins with this
-    /// document, or with nothing when it is empty.
+    /// Sends files to the hosts. If `initial_cib` is set, the hosts create a new cluster with that
+    /// CIB, or with an empty CIB for an empty string.
     pub(crate) fn put_all(&self, files: &[(FileKind, Vec<u8>)], birth: Option<&str>) -> Cli {
         let labels = quoted(files.iter().map(|(kind, _)| kind.label()));
         progress(&format!("Sending {labels} to {}", self.names()));
@@ -238,7 +238,7 @@ impl Steps<'_> {
         report(errors)
     }
 
-    /// Asks for something nobody needs to read about unless it fails.
+    /// Sends a request to all hosts and prints only errors.
     pub(crate) fn quietly(&self, request: Request, fields: Fields) -> Cli {
         let mut errors = Vec::new();
         let asked = ask_all(

@@ -1,5 +1,7 @@
-//! `pcs cluster uidgid`: users and groups who may talk to the cluster beside root and `haclient`, a
-//! file each. The node's daemon lets them in when it starts.
+//! The `pcs cluster uidgid` commands, which grant cluster access to users and groups besides root
+//! and `haclient`.
+//!
+//! Each entry is one file, which the node daemon reads at startup.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -15,7 +17,7 @@ fn usage<T>() -> Cli<T> {
     Err(Failure::Usage { area: "cluster", command: "uidgid" })
 }
 
-/// A user, a group, or both.
+/// A uidgid entry: a user, a group or both.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 struct Admitted {
     uid: String,
@@ -23,7 +25,7 @@ struct Admitted {
 }
 
 impl Admitted {
-    /// Reads `[uid=…] [gid=…]`.
+    /// Parses `[uid=…] [gid=…]`.
     fn parse(words: &[String]) -> Cli<Self> {
         let mut admitted = Self::default();
         for word in words {
@@ -73,7 +75,7 @@ fn all() -> Vec<(PathBuf, Admitted)> {
     all
 }
 
-/// `pcs cluster uidgid [add | delete …]`
+/// Runs `pcs cluster uidgid [add | delete …]`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     match words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         None => list(context),

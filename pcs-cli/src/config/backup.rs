@@ -1,4 +1,4 @@
-//! `pcs config backup`: the cluster's configuration in one archive.
+//! The `pcs config backup` command, which saves the cluster's configuration in one archive.
 
 use std::fs;
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
@@ -11,10 +11,10 @@ use crate::hosts;
 use client::replace::replace_with_mode;
 use client::tarball::{self, Packed};
 
-/// The form of the archive, so that a later version can tell.
+/// The version of the archive format.
 pub(crate) const FORM: &str = "1";
 
-/// Where the files of an archive are on a host: the name in it, and the path below the root.
+/// The files to back up, as pairs of the name in the archive and the path on the host.
 pub(crate) const PLACES: [(&str, &str); 4] = [
     ("corosync_authkey", "/etc/corosync/authkey"),
     ("pacemaker_authkey", "/etc/pacemaker/authkey"),
@@ -22,10 +22,10 @@ pub(crate) const PLACES: [(&str, &str); 4] = [
     ("pcs_settings.conf", "/var/lib/pcsd/pcs_settings.conf"),
 ];
 
-/// The directory with the users who may talk to the cluster, and its name in the archive.
+/// The uidgid directory, as a pair of the name in the archive and the path on the host.
 pub(crate) const USERS: (&str, &str) = ("uidgid.d", "/etc/corosync/uidgid.d");
 
-/// `pcs config backup [FILE]`
+/// Runs `pcs config backup [FILE]`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force"])?;
     let file = match words {
@@ -49,7 +49,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         return fail(format!("'{file}' already exists, use --force to overwrite"));
     }
     let packed = packed(context)?;
-    // keys are in it: for this user's eyes only
+    // The archive contains keys, so only its owner may read it.
     let written = replace_with_mode(Path::new(&file), &packed, 0o600);
     written.or_else(|error| fail(format!("unable to write '{file}': {error}")))
 }
@@ -79,7 +79,7 @@ fn packed(context: &mut Context) -> Cli<Vec<u8>> {
         .or_else(|error| fail(format!("unable to create tarball: {error}")))
 }
 
-/// Returns the document of the running cluster, else what it was when it ran last.
+/// Returns the CIB of the running cluster, or the saved `cib.xml` if the cluster is stopped.
 fn document(context: &mut Context) -> Cli<String> {
     if context.is_running()? {
         let mut document = context.cib()?;

@@ -1,4 +1,4 @@
-//! `pcs config checkpoint`: former documents, which the cluster keeps as `cib-N.raw`.
+//! The `pcs config checkpoint` commands for previous CIB versions, which are kept as `cib-N.raw`.
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
@@ -16,20 +16,21 @@ use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 use client::{agent_files, cib_source};
 
-/// Of the newest so many it is said who made them and what they changed: each must be read for that.
+/// The number of newest checkpoints listed with their author and changes. It is limited because
+/// each must be parsed.
 const TOLD_MAX: usize = 30;
 
-/// People see so many lines around each difference.
+/// The number of context lines in a diff on a terminal.
 const LINES_AROUND: usize = 3;
 
-/// So many changes of each are listed.
+/// The maximum number of changes listed per checkpoint.
 const CHANGES_MAX: usize = 5;
 
 fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "config", command })
 }
 
-/// `pcs config checkpoint …`
+/// Runs `pcs config checkpoint …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     match words[..] {
@@ -48,7 +49,7 @@ fn path_of(number: u64) -> PathBuf {
     hosts::paths().cib_dir().join(format!("cib-{number}.raw"))
 }
 
-/// Returns the checkpoints that are there and when each was made, by number.
+/// Returns the modification time of each checkpoint by number.
 fn checkpoints() -> Cli<BTreeMap<u64, SystemTime>> {
     let directory = hosts::paths().cib_dir();
     let entries = match std::fs::read_dir(&directory) {
@@ -70,7 +71,7 @@ fn list(context: &mut Context) -> Cli {
     context.supports(&["--full", "--output-format"])?;
     let format = context.output_format(&["json", "text"])?;
     let mut all: Vec<(u64, SystemTime)> = checkpoints()?.into_iter().collect();
-    // numbers begin again when there are many
+    // Sort by time, because checkpoint numbers wrap around.
     all.sort_by_key(|(_, time)| *time);
     let moment = |time: SystemTime| -> Option<Zoned> {
         Some(Timestamp::try_from(time).ok()?.to_zoned(::status::clock::zone().clone()))
@@ -93,7 +94,7 @@ fn list(context: &mut Context) -> Cli {
     let date =
         |time| moment(time).map_or("unknown".to_owned(), |t| t.strftime("%F %T").to_string());
     if !context.has("--full") && !std::io::stdout().is_terminal() {
-        // scripts get the lines that pcs has
+        // Scripts get the same output as from the original pcs.
         for (number, time) in all {
             context.print(&format!("checkpoint {number}: date {}", date(time)));
         }
@@ -126,8 +127,8 @@ fn list(context: &mut Context) -> Cli {
     Ok(())
 }
 
-/// Returns the running cluster's document, whose status section knows the secrets of agents on other nodes. The
-/// document is empty if the cluster does not run here.
+/// Returns the running cluster's CIB, whose status section identifies the secret parameters of
+/// agents on other nodes. Returns an empty CIB if the cluster is not running here.
 pub(crate) fn running_document(context: &mut Context) -> Element {
     context.cib().unwrap_or_else(|_| Element::new("cib"))
 }
@@ -137,7 +138,7 @@ pub(crate) fn files() -> Vec<PathBuf> {
     checkpoints().unwrap_or_default().into_keys().map(path_of).collect()
 }
 
-/// Masks the secrets in documents, unless `--show-secrets` is given.
+/// Masks the secrets in `documents` unless `--show-secrets` is given.
 fn masked<const N: usize>(context: &mut Context, documents: [&Element; N]) -> [Element; N] {
     if context.has("--show-secrets") {
         return documents.map(Element::clone);
@@ -148,7 +149,8 @@ fn masked<const N: usize>(context: &mut Context, documents: [&Element; N]) -> [E
     documents.map(|document| masking.document(document, &scrubber))
 }
 
-/// Marks the values in `shown` that changed from `old` to `new` and look the same in `shown_old`.
+/// Appends `(changed)` to each value in `shown` that differs between `old` and `new` but looks the
+/// same as in `shown_old` after masking.
 fn mark_changed_secrets([old, new]: [&Element; 2], shown_old: &Element, shown: &mut Element) {
     fn values(document: &Element) -> BTreeMap<&str, &str> {
         document
@@ -168,7 +170,7 @@ fn mark_changed_secrets([old, new]: [&Element; 2], shown_old: &Element, shown: &
     }
 }
 
-/// Says who made a configuration, and what differs from the one before.
+/// Describes a checkpoint's author and its changes from the previous checkpoint.
 fn change(before: Option<&Element>, after: &Element, masking: &Masking<'_>) -> Vec<String> {
     let part = |word: &str, name: &str| {
         let value = after.get(name).filter(|value| !value.is_empty())?;
@@ -196,7 +198,7 @@ fn change(before: Option<&Element>, after: &Element, masking: &Masking<'_>) -> V
     text.into_iter().map(|line| format!("  {line}")).collect()
 }
 
-/// Reads a checkpoint; the words of a failure differ a little from command to command.
+/// Reads the checkpoint with the number `typed`. `failure` is the prefix of the error message.
 fn read(typed: &str, failure: &str) -> Cli<Element> {
     let Ok(number) = typed.parse() else {
         return fail(format!("{failure}: '{typed}' is no number of a checkpoint"));
@@ -209,7 +211,7 @@ fn view(context: &mut Context, number: &str) -> Cli {
     context.supports(&["--show-secrets"])?;
     let [document] = masked(context, [&read(number, "unable to read the checkpoint")?]);
     let lines = config::document(&document);
-    // the first line only parts the sections
+    // Skip the first line, which is only a blank separator.
     context.print_lines(lines.get(1..).unwrap_or_default());
     Ok(())
 }
@@ -233,16 +235,16 @@ fn diff(context: &mut Context, one: &str, other: &str) -> Cli {
     context.print(&format!("Differences between {old_label} (-) and {new_label} (+):"));
     let mut lines = pcs::text_diff::lines(&old, &new);
     if std::io::stdout().is_terminal() {
-        // scripts get all lines, as pcs has them
+        // Shorten the diff only on a terminal. Scripts get all lines, as from the original pcs.
         lines = pcs::text_diff::shortened(&lines, LINES_AROUND);
     }
-    // what is the same in both and stands first only parts the sections
+    // Skip the leading blank separator lines.
     let blank = lines.iter().take_while(|line| line.trim().is_empty()).count();
     context.print_lines(&lines[blank..]);
     Ok(())
 }
 
-/// Makes a former configuration the present one; nodes and state are what they are.
+/// Replaces the configuration section with a checkpoint's. The status section is unchanged.
 fn restore(context: &mut Context, number: &str) -> Cli {
     context.supports(&["-f"])?;
     let former = read(number, "unable to read the checkpoint")?;

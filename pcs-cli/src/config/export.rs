@@ -1,4 +1,4 @@
-//! `pcs config export`: the commands that would make this configuration.
+//! The `pcs config export` command, which prints the pcs commands that recreate the configuration.
 
 use crate::acl;
 use crate::alert;
@@ -21,7 +21,7 @@ fn stonith(context: &mut Context, _words: &[String]) -> Cli {
     resource::config(context, &[], true)
 }
 
-/// What writes its own commands, in an order in which each finds what it refers to.
+/// The subcommands that export each part of the configuration, in dependency order.
 const AREAS: [(Area, &[&str]); 12] = [
     (property::run, &["config"]),
     (defaults::resources, &["config"]),
@@ -37,7 +37,7 @@ const AREAS: [(Area, &[&str]); 12] = [
     (acl::run, &["config"]),
 ];
 
-/// `pcs config export [pcs-commands]`
+/// Runs `pcs config export [pcs-commands]`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-f"])?;
     if !matches!(words, [] | [_]) || words.first().is_some_and(|word| word != "pcs-commands") {
@@ -46,7 +46,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     commands(context)
 }
 
-/// Prints the commands of all areas.
+/// Prints the commands that recreate the whole configuration.
 pub(crate) fn commands(context: &mut Context) -> Cli {
     context.arguments.set("--output-format", "cmd");
     let before = std::mem::take(&mut context.stdout);

@@ -1,4 +1,4 @@
-//! `pcs config`: all that is configured.
+//! The `pcs config` commands, which work on the whole configuration.
 
 pub(crate) mod backup;
 pub(crate) mod checkpoint;
@@ -79,7 +79,7 @@ fn merge(into: &mut Json, from: Json) {
     }
 }
 
-/// Returns all that is configured as one object.
+/// Returns the whole configuration as one JSON object.
 fn document_json(cib: &Element) -> Cli<Json> {
     let all = Resources::of(cib);
     let value = |value: serde_json::Result<Json>| value.or_else(|e| fail(e.to_string()));
@@ -106,7 +106,7 @@ fn section(all: &mut Vec<String>, title: &str, lines: Vec<String>) {
     }
 }
 
-/// Returns all that a document configures, as people read it.
+/// Formats the whole configuration as text.
 pub(crate) fn document(cib: &Element) -> Vec<String> {
     with_resources(cib, &Resources::of(cib))
 }

@@ -1,5 +1,5 @@
-//! `pcs config restore`: a cluster as it was when an archive was made. Its hosts forget what they
-//! have, and the document of the archive is what the cluster begins with at its next start.
+//! The `pcs config restore` command. It destroys the existing cluster on the hosts and installs a
+//! backup, whose CIB takes effect at the next start.
 
 use std::io::Read as _;
 
@@ -13,7 +13,7 @@ use crate::hosts::{self, progress};
 use client::peers::{Fields, RemoteHost, ask_all};
 use client::tarball::{self, Files};
 
-/// `pcs config restore [--local] [FILE]`
+/// Runs `pcs config restore [--local] [FILE]`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--local", "--request-timeout"])?;
     let backup = match words {
@@ -51,7 +51,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     steps.put(&backup.keys)?;
     let conf = [(FileKind::CorosyncConf, backup.conf.into_bytes())];
     if context.has("--local") {
-        // the other members have a newer log; this host gets the document from them
+        // The other members have a newer replicated log, so this host gets the CIB from them.
         return steps.put(&conf);
     }
     steps.put_all(&conf, Some(&backup.document))?;
@@ -59,7 +59,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// An archive, taken apart and looked through.
+/// An unpacked and validated backup archive.
 struct Backup {
     keys: Vec<(FileKind, Vec<u8>)>,
     conf: String,
@@ -91,7 +91,7 @@ impl Backup {
                 return broken(format!("the 'cib.xml' of the backup is no configuration: {error}"));
             }
         };
-        // what ran then is no news
+        // The status section in the backup is stale.
         document.retain_children(|child| child.name() != "status");
         document.push(cib::Element::new("status"));
         if let Some(finding) = cib::validate::errors(&document).first() {
@@ -144,7 +144,7 @@ fn this_host(names: &[String]) -> Cli<String> {
     }
 }
 
-/// Refuses to take the files away under a cluster that runs.
+/// Fails unless all `peers` are reachable and the cluster is stopped on them.
 fn stopped(context: &Context, peers: &[RemoteHost]) -> Cli {
     let (mut running, mut absent) = (Vec::new(), Vec::new());
     let nothing = |_: &RemoteHost| Fields::new();

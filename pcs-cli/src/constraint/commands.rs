@@ -1,27 +1,25 @@
-//! The commands that build constraints.
+//! Generates the pcs commands that recreate constraints.
 
 use pcs::constraint::view::{Constraints, Location, OrderAttributes, SetView};
 
 use crate::resource::text::{quote, word};
 
-/// Commands, and warnings about what no command can build.
+/// The generated commands, and warnings about constraints that no command can recreate.
 #[derive(Debug, Default)]
 pub(crate) struct Commands {
-    /// A command each.
     pub(crate) lines: Vec<String>,
-    /// A sentence each.
     pub(crate) warnings: Vec<String>,
 }
 
 impl Commands {
-    /// Notes that there is no command for a constraint.
+    /// Adds a warning that a constraint is omitted.
     fn omit(&mut self, what: &str, of: &str) {
         self.warnings.push(format!(
             "{what} detected in {of} but not supported by this command. Command for creating the constraint is omitted."
         ));
     }
 
-    /// Says whether a constraint has a lifetime, which no command can give it.
+    /// Adds a warning and returns `true` if a constraint has a lifetime, which no command can set.
     fn omits_lifetime(&mut self, lifetime: &[pcs::rule::RuleView], id: &str) -> bool {
         if !lifetime.is_empty() {
             self.omit("Lifetime configuration", &format!("constraint '{id}'"));
@@ -29,7 +27,7 @@ impl Commands {
         !lifetime.is_empty()
     }
 
-    /// Says whether a constraint has one of these options, which no command can give it.
+    /// Adds a warning and returns `true` if any of the unsupported `options` is present.
     fn omits_options(&mut self, options: &[(&str, bool)], of: &str) -> bool {
         let first = options.iter().find(|(_, is_there)| *is_there);
         if let Some((name, _)) = first {
@@ -73,12 +71,12 @@ fn flag(name: &str, value: Option<bool>) -> Option<String> {
     value.map(|value| format!("{name}={}", u8::from(value)))
 }
 
-/// Writes a role or an action, if there is one, and a resource.
+/// Formats a resource ID, preceded by its role or action if there is one.
 fn side(role: Option<&String>, id: &str) -> String {
     role.map_or_else(|| quote(id), |role| format!("{} {}", quote(role), quote(id)))
 }
 
-/// Writes the commands that build constraints.
+/// Returns the commands that recreate the constraints.
 pub(crate) fn commands(all: &Constraints) -> Commands {
     let mut commands = Commands::default();
     for c in &all.location {
@@ -219,7 +217,8 @@ fn location(c: &Location, commands: &mut Commands) {
     }
     for (number, rule) in a.rules.iter().enumerate() {
         let mut options = vec![word("id", &rule.id)];
-        // the others get constraints of their own
+        // Only the first rule keeps the constraint's ID. Each further rule becomes a separate
+        // constraint.
         options.extend((number == 0).then(|| word("constraint-id", id)));
         options.extend(discovery.clone());
         for name in ["role", "score", "score-attribute"] {

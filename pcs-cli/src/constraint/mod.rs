@@ -40,7 +40,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Takes `show` and `list` for what they became.
+/// Runs `config` for the deprecated spellings `show` and `list`, with a warning.
 fn shown_formerly(
     context: &mut Context,
     word: &str,
@@ -55,7 +55,7 @@ fn shown_formerly(
 }
 
 fn config(context: &mut Context, words: &[String], part: Part) -> Cli {
-    // only these have rules, which may have expired
+    // `--all` shows expired constraints, so only location constraints accept it.
     let with_rules = matches!(part, Part::All | Part::Location);
     let supported = ["-f", "--full", "--output-format", "--all"];
     context.supports(&supported[..if with_rules { 4 } else { 3 }])?;
@@ -82,7 +82,7 @@ fn config(context: &mut Context, words: &[String], part: Part) -> Cli {
     Ok(())
 }
 
-/// Reads the constraints; those whose time is over only with `--all`.
+/// Reads the constraints. Expired ones are omitted unless `--all` is given.
 fn constraints_in_effect(context: &mut Context) -> Cli<Constraints> {
     let mut all = Constraints::of(&context.configuration()?);
     all.evaluate(::status::clock::here());
@@ -255,7 +255,7 @@ fn location_config(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Takes a word for an action or a role off the front when another word follows before `end`.
+/// Parses `[ACTION|ROLE] RESOURCE`. Returns `None` unless there are one or two words.
 fn two_words(words: &[String]) -> Option<(Option<String>, &str)> {
     match words {
         [id] => Some((None, id)),
@@ -288,10 +288,10 @@ fn run_order(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// What can be done to a resource in an order.
+/// The actions that an order constraint accepts.
 const ACTIONS: [&str; 4] = ["start", "stop", "promote", "demote"];
 
-/// Refuses a second `then` or `with`: more than two resources are a set.
+/// Rejects a second `then` or `with`, because more than two resources require a set constraint.
 fn only_once(words: &[String], keyword: &str, command: &str) -> Cli {
     if words.iter().filter(|word| *word == keyword).count() < 2 {
         return Ok(());
@@ -311,7 +311,8 @@ fn order_add(context: &mut Context, words: &[String]) -> Cli {
     if first_action.as_ref().is_some_and(|action| !ACTIONS.contains(&action.as_str())) {
         return Err(USAGE);
     }
-    // a word that is no action is a resource, and all behind it are options
+    // If the first word is not an action, it is the resource. The words after the resource are
+    // options.
     let (then_action, second, options) = match behind {
         [action, second, options @ ..] if ACTIONS.contains(&action.as_str()) => {
             (Some(action.clone()), second, options)
@@ -323,7 +324,8 @@ fn order_add(context: &mut Context, words: &[String]) -> Cli {
     let first = order::Side { action: first_action, resource: first.to_owned() };
     let second = order::Side { action: then_action, resource: second.clone() };
     let force = context.force();
-    // a misspelt action is a resource that is not there, not an option without a value
+    // Check the resources first, so that a misspelt action is reported as an unknown resource, not
+    // as an option without a value.
     context.read(|env| order::check(env, &first, &second, force))?;
     let typed = words::pairs(options)?;
     context.change(|env| order::add(env, &first, &second, &typed, force))
@@ -352,7 +354,7 @@ fn run_colocation(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Reads a role; the old names are understood.
+/// Normalizes a role name, and warns if it is a deprecated one.
 fn role(context: &mut Context, role: Option<String>) -> Option<String> {
     let text = role?;
     let (today, old) = constraint::role(&text);
@@ -369,7 +371,7 @@ fn colocation_add(context: &mut Context, words: &[String]) -> Cli {
     let behind = &words[with + 1..];
     let is_score = |word: &String| word.contains('=') || pcs::options::is_score(word);
     let (who_role, who) = two_words(&words[..with]).ok_or(USAGE)?;
-    // two words are a role and a resource, and all behind them are options
+    // Two leading words are a role and a resource, unless the second is a score or an option.
     let (with_role, other, mut rest) = match behind {
         [role, other, rest @ ..] if !is_score(other) => (Some(role.clone()), other, rest),
         [other, rest @ ..] => (None, other, rest),
@@ -415,7 +417,7 @@ fn set_words(words: &[String]) -> Cli<(Vec<SetWords>, Pairs)> {
     Ok((sets, options))
 }
 
-/// Nobody can grant a ticket here, and what needs one is stopped at once.
+/// Warns that a running cluster cannot grant tickets, so resources that require one are stopped.
 fn warn_of_tickets(context: &mut Context) {
     if context.is_live() {
         context.warn("a running cluster of this version keeps no tickets: what needs one stays stopped until the constraint is deleted");

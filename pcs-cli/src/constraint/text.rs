@@ -1,22 +1,17 @@
-//! Constraints as text.
+//! Formats constraints as text.
 
 use pcs::constraint::location::Subject;
 use pcs::constraint::view::{Constraints, Location, SetView, lines_of_sets};
 
 use crate::resource::text::indent;
 
-/// Which constraints are meant.
+/// The kind of constraints to show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
-    /// All.
     All,
-    /// Of resources and nodes.
     Location,
-    /// Of resources with resources.
     Colocation,
-    /// Of what before what.
     Order,
-    /// Of tickets.
     Ticket,
 }
 
@@ -42,7 +37,7 @@ pub(crate) fn only(mut all: Constraints, part: Part) -> Constraints {
     all
 }
 
-/// Shows constraints under their headings.
+/// Formats constraints, with a heading for each kind.
 pub(crate) fn text(all: &Constraints, ids: bool) -> Vec<String> {
     let sets =
         |id: &str, words: String, sets: &[SetView]| lines_of_sets(id, &words, &[], sets, ids);

@@ -1,4 +1,5 @@
-//! What speaks against a director that is right in itself: who else has its addresses.
+//! Detects conflicts between a director's virtual addresses and those of nodes, real servers and
+//! other directors.
 
 use cib::Element;
 use director::core::{Settings, VirtualAddress};
@@ -8,7 +9,7 @@ use crate::context::{Cli, Context, fail};
 use crate::node_address;
 use crate::words::Pairs;
 
-/// Refuses what would harm the cluster or another director, unless that is forced.
+/// Returns an error if a virtual address is already in use. With `--force`, only warns.
 pub(super) fn check(context: &mut Context, id: &str, settings: &Settings) -> Cli {
     let cib = context.configuration()?;
     let Some(why) = settings.virtuals.iter().find_map(|v| objection(&cib, id, settings, v)) else {
@@ -55,7 +56,8 @@ fn objection(
     Some(format!("director '{}' has {address} already: add the servers to it", other.id))
 }
 
-/// Says whether two directors both have servers of IPv4, or of IPv6. The kernel keeps the marks of the two apart.
+/// Returns `true` if two directors have real servers of the same IP version. The kernel keeps
+/// separate firewall marks for IPv4 and IPv6.
 fn has_same_kind(one: &Settings, other: &Settings) -> bool {
     let has = |settings: &Settings, is_ipv4: bool| {
         settings.servers.iter().any(|server| server.ip.is_ipv4() == is_ipv4)
@@ -63,7 +65,7 @@ fn has_same_kind(one: &Settings, other: &Settings) -> bool {
     [true, false].into_iter().any(|is_ipv4| has(one, is_ipv4) && has(other, is_ipv4))
 }
 
-/// Checks new parameters of a resource if it is a director and they are about addresses.
+/// Checks for address conflicts if the resource is a director and the update changes its addresses.
 pub(crate) fn check_update(context: &mut Context, id: &str, parameters: &Pairs) -> Cli {
     let is_address =
         |(name, _): &(String, String)| ["virtual", "server", "protocol"].contains(&name.as_str());
@@ -74,7 +76,7 @@ pub(crate) fn check_update(context: &mut Context, id: &str, parameters: &Pairs) 
     let mut all = library::directors(&cib).into_iter();
     let Some(mut director) = all.find(|director| director.id == id) else { return Ok(()) };
     director.parameters.extend(parameters.iter().cloned());
-    // the agent says by itself what is wrong
+    // The agent's own validation reports invalid parameters.
     match Settings::parse(&director.parameters) {
         Ok(settings) => check(context, id, &settings),
         Err(_) => Ok(()),

@@ -17,11 +17,11 @@ use crate::resource::text::{quote, word};
 pub(crate) use conflicts::check_update;
 pub(crate) use status::blocking_firewalls;
 
-/// The commands of this area.
+/// The subcommands of `pcs director`.
 const COMMANDS: [&str; 8] =
     ["status", "create", "server", "drain", "enable", "config", "delete", "remove"];
 
-/// Options that are about the address, and go to its own resource.
+/// The options that are passed to the IP address resource instead of the director.
 const OF_THE_ADDRESS: [&str; 2] = ["nic", "cidr_netmask"];
 
 /// Runs `pcs director …`.
@@ -52,7 +52,7 @@ fn usage(command: &'static str) -> Failure {
     Failure::Usage { area: "director", command }
 }
 
-/// Names a word that is no command, and those that there are.
+/// Returns an error for an unknown subcommand that lists the valid ones.
 fn unknown(area: &str, word: &str, commands: &[&str]) -> Cli {
     let near = model::nearest(word, commands.iter().copied());
     let near = near.map(|near| format!("; did you mean '{near}'?")).unwrap_or_default();
@@ -95,7 +95,8 @@ fn create(context: &mut Context, words: &[String]) -> Cli {
             return fail(format!("option '{name}' is there twice"));
         }
     }
-    // it will run on hosts like this one
+    // Assume that the director will run on hosts like this one, and check this host's capabilities
+    // too.
     let is_here = context.is_live() && !context.force();
     let check = if is_here { service::validate_here } else { service::validate };
     let settings = read(check(&parameters))?;
@@ -147,7 +148,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Returns the directors that are named, or all.
+/// Returns the directors named in `words`, or all directors if `words` is empty.
 fn chosen(context: &mut Context, words: &[String]) -> Cli<Vec<Director>> {
     let cib = context.configuration()?;
     match words {

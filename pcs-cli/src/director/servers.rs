@@ -1,4 +1,4 @@
-//! The real servers of a director: more, fewer, and who gets new clients.
+//! Adds, removes, drains and enables the real servers of a director.
 
 use std::net::IpAddr;
 
@@ -29,7 +29,7 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
     let mut director = find(&context.configuration()?, id)?;
     let servers = director.parameters.entry("server".to_owned()).or_default();
     for server in new {
-        // as `pcs director create` has it
+        // Accept the `server=` syntax of `pcs director create` too.
         let server = server.strip_prefix("server=").unwrap_or(server);
         servers.push_str(&format!(" {}", escape(server)));
     }
@@ -67,7 +67,7 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
     context.wait_until_done(wait)
 }
 
-/// Keeps new clients away from a server, or lets them come again.
+/// Drains a server so that it gets no new clients, or enables it again.
 pub(super) fn drain(context: &mut Context, words: &[String], is_drained: bool) -> Cli {
     context.supports(&["-f", "--wait"])?;
     let wait = context.wait_quietly()?;
@@ -88,7 +88,7 @@ pub(super) fn drain(context: &mut Context, words: &[String], is_drained: bool) -
     context.wait_until_done(wait)
 }
 
-/// Returns the name of the server that is meant; its address is enough where only one has it.
+/// Resolves `server` to a server name. An IP address is accepted if only one server has it.
 fn named(director: &Director, settings: &Settings, server: &str) -> Cli<String> {
     let names: Vec<String> = settings.servers.iter().map(Server::name).collect();
     if names.iter().any(|name| name == server) {
@@ -106,7 +106,7 @@ fn drained(director: &Director) -> Vec<String> {
     split(director.parameters.get("drained").map_or("", String::as_str))
 }
 
-/// Writes these parameters as they are in `director`.
+/// Saves the parameters listed in `names`, with their values from `director`.
 fn set(context: &mut Context, director: &Director, names: &[&str]) -> Cli {
     let value = |name: &&str| director.parameters.get(*name).cloned().unwrap_or_default();
     let pairs = names.iter().map(|name| ((*name).to_owned(), value(name))).collect();

@@ -11,13 +11,14 @@ use serde::Serialize;
 use crate::context::{Cli, Context, Failure};
 use crate::json;
 
-/// The columns with rates, which are left out where no server has any.
+/// The indices of the rate columns, which are omitted if no server has rates.
 const RATES: std::ops::Range<usize> = 4..6;
 
-/// Allows for differing clocks, and for checks that take longer than `timeout=`.
+/// Extra time for a director's first check, to allow for clock skew and for checks that exceed
+/// `timeout=`.
 const FIRST_CHECK_SLACK_MS: i128 = 10_000;
 
-/// A director as it is now.
+/// The current status of a director.
 #[derive(Debug, Serialize)]
 struct Now {
     id: String,
@@ -25,28 +26,29 @@ struct Now {
     virtuals: Vec<String>,
     node: Option<String>,
     servers: Vec<Row>,
-    /// What is wrong with its parameters.
+    /// The error message, if the director's parameters are invalid.
     #[serde(skip_serializing_if = "Option::is_none")]
     trouble: Option<String>,
-    /// Problems that keep clients from being served.
+    /// Problems that prevent clients from being served.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
 }
 
-/// One of its servers.
+/// The status of one real server.
 #[derive(Debug, Serialize)]
 struct Row {
     server: String,
     state: &'static str,
     weight: u32,
     connections: Option<u64>,
-    /// Connections and bytes a second.
+    /// Connections and bytes per second.
     rates: Option<Rates>,
     since: Option<String>,
     why: Option<String>,
 }
 
-/// Shows directors. One with wrong parameters is no reason not to see the others, but the status tells of it.
+/// Runs `pcs director status`. If a director has invalid parameters, still shows all directors but
+/// exits with status 1.
 pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-f", "--output-format"])?;
     let format = context.output_format(&["json", "text"])?;
@@ -81,14 +83,15 @@ fn now(context: &mut Context, director: &Director) -> Cli<Now> {
         }
     };
     let is_here = node.is_some() && context.is_live() && node == context.local_node().ok();
-    // who may not ask the director itself has the attributes that it sets
+    // If the director cannot be queried directly, use the node attributes that it sets.
     let asked = if is_here { service::status(id) } else { Asked::Absent };
     let known = match (&node, asked) {
         (None, _) => Known::Nothing,
         (Some(_), Asked::Answered(servers)) => Known::Told(servers),
         (Some(node), Asked::Absent | Asked::Silent(_)) => {
             let start = started(&cib, node, id);
-            // Only a director that has just started has servers without a result and without an attribute.
+            // A server can lack both a check result and an attribute only just after the director
+            // has started.
             let is_new = start.is_some_and(|start| {
                 let age = jiff::Timestamp::now().duration_since(start).as_millis();
                 age < i128::from(settings.timing.timeout_ms) + FIRST_CHECK_SLACK_MS
@@ -124,9 +127,9 @@ fn now(context: &mut Context, director: &Director) -> Cli<Now> {
 
 /// The available information about a director's servers.
 enum Known {
-    /// The director does not run.
+    /// The director is not running.
     Nothing,
-    /// The states that the director reports itself.
+    /// The states reported by the director itself.
     Told(Vec<Server>),
     /// The servers whose state has changed since the director started. All others are up or `unchecked`.
     News { servers: Vec<Server>, unchecked: BTreeSet<String>, since: Option<String> },
@@ -196,7 +199,7 @@ pub(crate) fn blocking_firewalls(cib: &Element) -> Vec<String> {
     pcs::director::directors(cib).into_iter().filter_map(blocked).collect()
 }
 
-/// Returns the reasons for which a director did not start, one for each node.
+/// Returns the reason why a director failed to start, for each node where it did.
 fn failed_starts(cib: &Element, id: &str) -> Vec<String> {
     let states = cib.child("status").into_iter().flat_map(|s| s.children_named("node_state"));
     let failure = |state: &Element| {
@@ -211,7 +214,8 @@ fn failed_starts(cib: &Element, id: &str) -> Vec<String> {
     states.filter_map(failure).collect()
 }
 
-/// Reads what a director on another node has told the cluster: the servers that have changed since it started.
+/// Reads the server states that a director has published as node attributes. Only servers whose
+/// state has changed since the director started have one.
 fn attributes(cib: &Element, node: &str, id: &str) -> Vec<Server> {
     let prefix = Server::attribute(id, "");
     transient_pairs(cib, node)
@@ -222,7 +226,7 @@ fn attributes(cib: &Element, node: &str, id: &str) -> Vec<Server> {
         .collect()
 }
 
-/// Returns when a director was started on a node.
+/// Returns the time at which a director was started on a node.
 fn started(cib: &Element, node: &str, id: &str) -> Option<jiff::Timestamp> {
     let mut histories = of_node(cib, node).flat_map(Element::descendants);
     let history = histories.find(|e| e.name() == "lrm_resource" && e.id() == Some(id))?;

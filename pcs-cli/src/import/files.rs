@@ -1,4 +1,4 @@
-//! The files that are imported: those that are named, and those that they name.
+//! Reads the files to import, including the files and scripts that they refer to.
 
 use std::collections::BTreeSet;
 use std::io::Read as _;
@@ -10,7 +10,7 @@ use import::{BYTES_MAX, FILES_MAX, Facts, Source};
 
 use crate::context::{Cli, fail, reason};
 
-/// The folder of Heartbeat's own files.
+/// Heartbeat's configuration directory.
 const HEARTBEAT: &str = "/etc/ha.d";
 
 /// The files that have been read.
@@ -21,7 +21,7 @@ struct Sources {
 }
 
 impl Sources {
-    /// Reads a file, unless that exceeds a limit.
+    /// Reads a file. Fails if the limit on total size or number of files is exceeded.
     fn add(&mut self, name: String, node: Option<String>) -> Cli {
         let bytes = bytes_of(&name)
             .or_else(|error| fail(format!("Unable to read '{name}': {}", reason(&error))))?;
@@ -45,7 +45,8 @@ impl Sources {
         ))
     }
 
-    /// Reads the files that the known ones include, as far as they are here.
+    /// Recursively reads the files named in include directives, skipping those that do not exist on
+    /// this host.
     fn add_included(&mut self) -> Cli {
         let mut names: BTreeSet<String> =
             self.all.iter().map(|source| source.name.clone()).collect();
@@ -66,7 +67,8 @@ impl Sources {
         Ok(())
     }
 
-    /// Reads the scripts that the files name and that are on this host: their text tells what they do.
+    /// Reads the scripts that the files refer to, if they exist on this host, so that the importer
+    /// can analyse them.
     fn add_scripts(&mut self) -> Cli {
         let base_name = |path: &str| Path::new(path).file_name().map(ToOwned::to_owned);
         let mut names: BTreeSet<_> =
@@ -85,7 +87,8 @@ impl Sources {
     }
 }
 
-/// Reads the files, and the names of nodes: `NODE=FILE`, `NODE=ADDRESS`, `-` for the standard input.
+/// Reads the files and node names given as `FILE`, `NODE=FILE`, `NODE=ADDRESS` or `-` (standard
+/// input).
 pub(super) fn read(words: &[String]) -> Cli<(Vec<Source>, Facts)> {
     let mut sources = Sources::default();
     let mut facts = Facts::default();
@@ -112,13 +115,14 @@ pub(super) fn read(words: &[String]) -> Cli<(Vec<Source>, Facts)> {
     Ok((sources.all, facts))
 }
 
-/// Returns the addresses at which other hosts can reach a name.
+/// Resolves a host name to its non-loopback addresses.
 fn resolve(name: &str) -> Vec<String> {
     let addresses = (name, 0).to_socket_addrs().into_iter().flatten().map(|socket| socket.ip());
     addresses.filter(|ip| !ip.is_loopback()).map(|ip| ip.to_string()).collect()
 }
 
-/// Lists the scripts in Heartbeat's resource.d, and in a resource.d beside the files.
+/// Lists the scripts in Heartbeat's `resource.d` and in any `resource.d` next to the imported
+/// files.
 fn find_heartbeat_scripts(sources: &[Source], facts: &mut Facts) {
     let beside = sources
         .iter()
@@ -141,7 +145,7 @@ fn find_heartbeat_scripts(sources: &[Source], facts: &mut Facts) {
     }
 }
 
-/// Returns a file, or the files of a directory that can be imported.
+/// Returns the importable files in `name` if it is a directory, otherwise `name` itself.
 fn files_of(name: &str) -> Vec<String> {
     let path = Path::new(name);
     if !path.is_dir() {
@@ -151,7 +155,7 @@ fn files_of(name: &str) -> Vec<String> {
     inside.filter(|path| path.is_file()).map(|path| path.display().to_string()).collect()
 }
 
-/// Returns the files that a path means; its last part may have a `*`.
+/// Returns the files that match a path whose last component may contain `*`.
 fn matching(pattern: &str) -> Vec<String> {
     let path = Path::new(pattern);
     let (Some(folder), Some(wanted)) = (path.parent(), path.file_name()) else { return Vec::new() };
@@ -168,7 +172,7 @@ fn matching(pattern: &str) -> Vec<String> {
     paths.iter().filter(|path| path.is_file()).map(|path| path.display().to_string()).collect()
 }
 
-/// Reads a file up to the first byte behind the limit.
+/// Reads at most `BYTES_MAX + 1` bytes of a file, so that the caller can detect an oversized one.
 fn bytes_of(name: &str) -> std::io::Result<Vec<u8>> {
     let limit = BYTES_MAX as u64 + 1;
     let mut bytes = Vec::new();

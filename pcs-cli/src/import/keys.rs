@@ -1,4 +1,4 @@
-//! The keys by which commands and elements of a configuration are related.
+//! Index keys for finding the CIB elements that a command depends on.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -22,7 +22,7 @@ pub(super) enum Key {
     ReferenceTo(String),
     /// The element is a resource for this address.
     Address(IpAddr),
-    /// Values that pcs compares between elements, to refuse duplicates.
+    /// Values that pcs compares between elements to reject duplicates.
     Unique(Vec<String>),
 }
 
@@ -77,7 +77,7 @@ impl Key {
         keys
     }
 
-    /// Returns the keys for which pcs treats an element differently if another one has them, too.
+    /// Returns the keys that pcs checks for duplicates, such as ids and unique parameter values.
     pub(super) fn exclusive(element: &Element, agents: &dyn AgentSource) -> Vec<Self> {
         let mut keys: Vec<Self> = pcs::ids::all(element).into_iter().map(Self::id).collect();
         if element.name().starts_with("rsc_") {

@@ -1,4 +1,5 @@
-//! `pcs import`: the files of other cluster and load-balancer programs as commands of pcs.
+//! `pcs import`: converts the configuration files of other cluster and load-balancer software into
+//! pcs commands.
 
 mod files;
 mod keys;
@@ -30,7 +31,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if context.is_live() {
         facts.has_cluster = match context.is_running() {
             Err(why) if context.has("--apply") || context.is_plan() => return Err(why),
-            // who only reads the commands needs no rights on the cluster that refuses
+            // Only printing the commands needs no access to the cluster. A refused connection shows
+            // that a cluster exists.
             answer => answer.unwrap_or(true),
         };
         facts.services = services(context);
@@ -58,7 +60,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let (mut commands, mut notes) = commands_for(&before, &plan, conditions);
     let mut trial = trial::run(context, &before, &commands, conditions);
     let refused = trial.refusals.keys().map(|number| &plan.commands[*number]);
-    // the commands behind such a command would change a resource that is not theirs
+    // If a command creates an id that already exists, later commands would modify an unrelated
+    // resource.
     let is_taken =
         |command: &&Command| command.created_id().is_some_and(|id| pcs::ids::exists(&before, id));
     let taken = refused.clone().find(is_taken).map(Command::shown);
@@ -104,7 +107,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     for message in warnings.iter().chain(&notes) {
         print_error(message);
     }
-    // one change for all commands: nothing is done by halves
+    // Apply all commands as one change, so that the import is atomic.
     context.push(&before, &document)?;
     if !context.is_plan() {
         context.stdout.clear();
@@ -113,7 +116,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             commands.len() - refusals.len()
         ));
     }
-    // what is left to do is read last
+    // Print the remarks last, because they list the remaining manual work.
     if !plan.remarks.is_empty() {
         print_error(plan.remarks_text().trim_end());
     }
@@ -142,7 +145,8 @@ fn as_json(plan: &Plan) -> serde_json::Value {
     })
 }
 
-/// Returns what can start services on this host. Where systemd does not run, scripts do before its units.
+/// Returns the systemd units and LSB scripts on this host. If systemd is not running, a script
+/// replaces the unit of the same name.
 fn services(context: &Context) -> BTreeSet<String> {
     let scripts = context.agents().agents("lsb");
     let has_systemd = context.agents().standards().iter().any(|standard| standard == "systemd");
@@ -152,7 +156,7 @@ fn services(context: &Context) -> BTreeSet<String> {
     units.chain(scripts.iter().map(|name| format!("lsb:{name}"))).collect()
 }
 
-/// Reads the configuration that the import adds to; none if there is no cluster yet.
+/// Reads the configuration that the import adds to. Returns `None` if there is no cluster yet.
 fn configuration(context: &mut Context, has_cluster: bool, applies: bool) -> Cli<Option<Element>> {
     if context.is_live() && !has_cluster && !context.is_plan() {
         return Ok(None);
@@ -160,21 +164,22 @@ fn configuration(context: &mut Context, has_cluster: bool, applies: bool) -> Cli
     if applies {
         return context.cib().map(Some);
     }
-    // Printing creates no file, and needs no rights on the cluster.
+    // Only printing the commands must not create the `-f` file or require access to the cluster.
     let own = context.session.replace_dry_run(Some(DryRun::default()));
     let document = context.cib().ok();
     context.session.replace_dry_run(own);
     Ok(document)
 }
 
-/// Returns the configuration that the cluster of a plan has when it is formed.
+/// Returns the initial CIB of the cluster that `plan` creates.
 fn new_cluster(plan: &Plan) -> Element {
     let mut document = cib::edit::empty();
     let commands: Vec<Vec<String>> = plan.commands.iter().map(Command::argv).collect();
     let setup = commands.iter().find(|words| words[..2] == ["cluster", "setup"]);
     let names: BTreeSet<&String> = match setup {
         Some(words) => words.iter().skip(3).take_while(|word| *word != "totem").collect(),
-        // a person forms the cluster, with the nodes that the fencing levels name
+        // The user will create the cluster manually, so take the node names from the fencing
+        // levels.
         None => {
             let levels = commands.iter().filter(|words| words[..2] == ["stonith", "level"]);
             levels.filter_map(|words| words.get(4)).collect()
@@ -187,7 +192,7 @@ fn new_cluster(plan: &Plan) -> Element {
     document
 }
 
-/// Forms the cluster.
+/// Runs the commands of `plan` that authenticate the hosts and create the cluster.
 fn form_cluster(context: &mut Context, plan: &Plan) -> Cli {
     let known = hosts::known_hosts()?.known_hosts;
     for command in plan.commands.iter().filter(|command| command.scope == Scope::Hosts) {
@@ -199,7 +204,7 @@ fn form_cluster(context: &mut Context, plan: &Plan) -> Cli {
             continue;
         }
         print_error(&command.shown());
-        // never forced: a node that is in another cluster stays there
+        // Never force these commands, so that a node is not taken out of another cluster.
         if !trial::carry_out(context, &words, true, false) {
             return fail(format!("This command was refused: {}", command.shown()));
         }
@@ -228,8 +233,11 @@ fn network(ip: IpAddr, length: u32) -> (bool, u32, u128) {
     (ip.is_ipv4(), length, bits.checked_shr(128_u32.saturating_sub(length)).unwrap_or(0))
 }
 
-/// Refuses resources whose agents lack something on this host, unless that is forced: the cluster would only say so after
-/// the old programs were stopped.
+/// Fails if the agent of a new resource lacks required software on this host. With `--force`, only
+/// warns.
+///
+/// Without this check, the problem would appear only after the old cluster software has been
+/// stopped.
 fn check_agents(context: &mut Context, before: &Element, after: &Element) -> Cli {
     if !context.is_live() {
         return Ok(());
@@ -251,7 +259,8 @@ fn check_agents(context: &mut Context, before: &Element, after: &Element) -> Cli
     for resource in new() {
         let (id, agent) = (resource.id().unwrap_or_default(), AgentName::of(resource));
         let pairs = parameters(resource);
-        // The agent of a route cannot accept a source or gateway whose floating address is not up yet.
+        // Skip resources that refer to a floating address. A route agent, for example, rejects a
+        // source or gateway that is not up yet.
         let mut addresses = pairs.iter().filter_map(|(_, value)| value.parse().ok());
         if agent.is_remote() || (!is_address(resource) && addresses.any(is_floating)) {
             continue;
@@ -277,8 +286,10 @@ fn check_agents(context: &mut Context, before: &Element, after: &Element) -> Cli
     ))
 }
 
-/// Returns the commands that change this configuration with their numbers, and notes on those that do not run. Settings of the whole cluster stay as
-/// they are where resources run already, or where somebody chose them; so does fencing that works.
+/// Returns the commands to run, with their indices in `plan`, and notes about the skipped ones.
+///
+/// A cluster-wide setting is skipped if the cluster already has resources or already sets it.
+/// `stonith-enabled` is skipped if fencing is configured.
 fn commands_for(
     before: &Element,
     plan: &Plan,
@@ -303,7 +314,7 @@ fn commands_for(
         }
         let words: Vec<&str> = argv.iter().map(String::as_str).collect();
         let section = match words.as_slice() {
-            // a file may have no nodes yet
+            // A CIB file may have no nodes yet.
             ["node", _, name, ..] if !nodes.iter().any(|node| node.uname == *name) => {
                 kept.push(command.clone());
                 continue;
@@ -334,7 +345,7 @@ fn commands_for(
     (run, notes)
 }
 
-/// Says whether a section has an option of this name.
+/// Returns `true` if a CIB section sets the option `name`.
 fn is_set(cib: &Element, section: &str, name: &str) -> bool {
     let mut all = cib.at(&["configuration", section]).into_iter().flat_map(Element::descendants);
     all.any(|pair| pair.name() == "nvpair" && pair.get("name") == Some(name))

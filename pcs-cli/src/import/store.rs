@@ -1,7 +1,7 @@
-//! A configuration from which a command gets only the elements that it needs.
+//! An indexed CIB that gives each command only the elements that it needs.
 //!
-//! Every command searches and validates its whole document, so the time of many commands on one document grows with
-//! the square of their number. The store hands out an excerpt and takes the changed excerpt back.
+//! Every command searches and validates its whole CIB, so running many commands on one CIB takes
+//! quadratic time. To avoid that, each command runs on an excerpt, which is then merged back.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,11 +11,12 @@ use pcs::metadata::AgentSource;
 
 use super::keys::Key;
 
-/// The sections whose children are stored one by one. The members of a group are, too.
+/// The sections whose children are stored as separate entries. Group members are also stored
+/// separately.
 const SECTIONS: [&str; 5] = ["resources", "constraints", "tags", "alerts", "acls"];
 
-/// The position of an entry among its siblings; no two entries have the same. Each ends with `u64::MAX`, so a new
-/// position fits directly before any other.
+/// The unique sort key of an entry among its siblings. Every position ends with `u64::MAX`, so a
+/// new one can be inserted directly before any other.
 type Position = Vec<u64>;
 
 /// The entries of an excerpt.
@@ -52,12 +53,12 @@ fn element_of(content: &Content) -> Option<&Element> {
 /// An indexed configuration.
 #[derive(Debug, Default)]
 pub(super) struct Store {
-    /// The document with empty [`SECTIONS`].
+    /// The CIB with empty [`SECTIONS`].
     frame: Element,
     entries: BTreeMap<Position, Entry>,
     children: BTreeMap<Parent, Selection>,
     index: BTreeMap<Key, Selection>,
-    /// The number of positions that were handed out.
+    /// The number of positions allocated so far.
     positions: u64,
 }
 
@@ -68,12 +69,12 @@ impl Store {
         store
     }
 
-    /// Returns the whole document.
+    /// Returns the whole CIB.
     pub(super) fn document(&self) -> Element {
         self.excerpt(&self.entries.keys().cloned().collect())
     }
 
-    /// Returns the document with only the selected entries.
+    /// Returns the CIB with only the selected entries.
     pub(super) fn excerpt(&self, selection: &Selection) -> Element {
         let mut children: BTreeMap<&Parent, Vec<(&Position, &Entry)>> = BTreeMap::new();
         for (position, entry) in selection.iter().filter_map(|at| self.entries.get_key_value(at)) {
@@ -103,7 +104,8 @@ impl Store {
         document
     }
 
-    /// Adds the entries that have one of these keys, and all that they need to be valid.
+    /// Adds to `selection` the entries that have one of `keys`, and all entries that these depend
+    /// on.
     pub(super) fn select(&self, mut keys: Vec<Key>, selection: &mut Selection) {
         let mut seen = BTreeSet::new();
         while let Some(key) = keys.pop() {
@@ -119,7 +121,8 @@ impl Store {
                 }
             }
         }
-        // With a first and a last member, a group is not empty, and a move to either end is visible.
+        // Include the first and last unselected member, so that the group is not empty and a move
+        // to either end can be detected.
         for group in selection.clone() {
             let Some(members) = self.children.get(&Parent::Group(group)) else { continue };
             let is_other = |member: &&Position| {
@@ -150,7 +153,8 @@ impl Store {
         };
         let mut collisions = Vec::new();
         for key in keys.filter(is_outside) {
-            // pcs appends the first free number to an id that is taken
+            // If an id is taken, pcs appends the first free number, so the numbered ids are needed
+            // too.
             if let Key::Id(id) = &key {
                 let numbered = (1..).map(|number| Key::Id(format!("{id}-{number}")));
                 collisions.extend(numbered.take_while(|key| self.index.contains_key(key)));
@@ -193,7 +197,8 @@ impl Store {
         self.frame = changed;
     }
 
-    /// Stores the children of a parent. `former` has the positions that entries had, by their parents and ids.
+    /// Stores the children of `parent`. `former` maps a parent and an id to the entry's previous
+    /// position.
     fn insert(
         &mut self,
         parent: &Parent,
@@ -202,7 +207,7 @@ impl Store {
         former: &mut BTreeMap<(Parent, String), Position>,
         agents: &dyn AgentSource,
     ) {
-        // a child keeps its position unless it has moved behind another one
+        // A child keeps its previous position unless that would break the new order.
         let mut last = Position::new();
         let mut kept = Vec::new();
         for child in &children {
@@ -231,7 +236,8 @@ impl Store {
                 let is_member =
                     element_of(&content).is_none_or(|child| child.name() == "primitive");
                 keys.push(Key::MemberOf(parent_id.to_owned()));
-                // the options of a group always come with it
+                // Index a group's attribute sets by the group's id, so that they are always
+                // selected with the group.
                 keys.extend((!is_member).then(|| Key::id(parent_id)));
             }
             for key in &keys {
@@ -242,7 +248,7 @@ impl Store {
         }
     }
 
-    /// Returns a new position directly before another one, or behind all.
+    /// Returns a new position directly before `next`, or at the end if `next` is `None`.
     fn position_before(&mut self, next: Option<&Position>) -> Position {
         self.positions += 1;
         let start = next.and_then(|next| next.split_last()).map_or(&[][..], |(_, start)| start);

@@ -11,16 +11,17 @@ use crate::arguments::{Arguments, NoArguments};
 use crate::context::{Cli, Context, capture_errors, fail};
 use admin::plan::DryRun;
 
-/// The parts of the host that count in a trial.
+/// The settings of a trial run.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Conditions {
-    /// Whether the copy is that of the running cluster, which commands may ask.
+    /// `true` if the copy comes from the running cluster, which commands may then query.
     pub(super) asks_cluster: bool,
-    /// Whether this host must be able to run a director.
+    /// `true` if this host must be able to run a director.
     pub(super) needs_kernel: bool,
-    /// Whether the agents must be installed.
+    /// `true` if the agents must be installed.
     pub(super) needs_agents: bool,
-    /// Whether every command is forced. Commands that are only printed must work as they are written.
+    /// `true` to force every command. Never set if the commands are only printed, because they must
+    /// work as printed.
     pub(super) forces_steps: bool,
 }
 
@@ -29,15 +30,15 @@ pub(super) struct Conditions {
 pub(super) struct Trial {
     /// The configuration after the commands that were accepted.
     pub(super) document: Element,
-    /// The reason for each refused command, by its number.
+    /// The error of each rejected command, by command index.
     pub(super) refusals: BTreeMap<usize, String>,
-    /// The numbers of the commands that were accepted only with the word `--force`.
+    /// The indices of the commands that were accepted only with `--force`.
     pub(super) forced: BTreeSet<usize>,
     /// The warnings of the accepted commands.
     pub(super) warnings: Vec<String>,
 }
 
-/// Runs numbered commands on a copy of `before`.
+/// Runs commands, each given with its index in the plan, on a copy of `before`.
 pub(super) fn run(
     context: &mut Context,
     before: &Element,
@@ -59,7 +60,7 @@ pub(super) fn run(
                     forced.insert(*number);
                     result = Ok(messages);
                 }
-                // the command does not take the option, so the first reason counts
+                // The command does not accept `--force`, so keep the original error.
                 Err(reason) if reason.contains("--force") => {}
                 Err(reason) => result = Err(reason),
             }
@@ -75,7 +76,7 @@ pub(super) fn run(
     Trial { document: store.document(), refusals, forced, warnings }
 }
 
-/// Runs a command on the elements that it needs. Returns its warnings, or the reason why it is refused.
+/// Runs a command on an excerpt of the store. Returns the command's warnings or its error.
 fn step(
     context: &mut Context,
     store: &mut Store,
@@ -93,7 +94,7 @@ fn step(
         let excerpt = store.excerpt(&selection);
         let (changed, warnings) = attempt(context, &excerpt, command, conditions)?;
         if changed.get("validate-with") != excerpt.get("validate-with") {
-            // a newer schema changes all elements
+            // A schema upgrade can change any element, so rerun the command on the whole CIB.
             let (changed, warnings) = attempt(context, &store.document(), command, conditions)?;
             *store = Store::new(changed, context.agents());
             return Ok(warnings);
@@ -106,7 +107,7 @@ fn step(
     }
 }
 
-/// Runs a command on a document. Returns the changed document and the warnings, or the reason why it is refused.
+/// Runs a command on a CIB. Returns the changed CIB and the warnings, or the command's error.
 fn attempt(
     context: &mut Context,
     document: &Element,
@@ -135,7 +136,8 @@ fn attempt(
         if force || conditions.needs_agents || context.agents().failed_lookups() == failures {
             return Err(reason(&messages));
         }
-        // the agent is not installed here, so its parameters cannot be checked
+        // Retry with force, because the agent is not installed here and its parameters cannot be
+        // checked.
         force = true;
     }
 }
@@ -153,7 +155,7 @@ fn add_xml(context: &mut Context, section: &str, xml: &str) -> Cli {
     context.push(&before, &after)
 }
 
-/// Runs a command as if it had been typed, and prints its errors; says whether it succeeded.
+/// Runs a command line and prints its errors. Returns `true` on success.
 pub(super) fn carry_out(
     context: &mut Context,
     argv: &[String],
@@ -168,7 +170,7 @@ pub(super) fn carry_out(
         return false;
     };
     if !is_live {
-        // the copy takes the place of the file
+        // `-f` selects file mode. The file is not accessed, because the command works on the copy.
         arguments.set("-f", context.arguments.value("-f").unwrap_or("/dev/null"));
     }
     let own = std::mem::replace(&mut context.arguments, arguments);

@@ -1,5 +1,7 @@
-//! `pcs pcsd certkey` and `sync-certificates`: what pcsd shows to those who connect. Hosts pin the
-//! certificates of others, so whoever knows this host must be told of a new one.
+//! `pcs pcsd certkey` and `sync-certificates`, which replace the TLS certificate of pcsd.
+//!
+//! Hosts pin each other's certificates, so every host that knows this one must get the new
+//! fingerprint.
 
 use std::collections::BTreeMap;
 
@@ -47,7 +49,7 @@ impl Pair {
     }
 }
 
-/// `pcs pcsd certkey CERTIFICATE KEY`
+/// Runs `pcs pcsd certkey CERTIFICATE KEY`.
 pub(crate) fn load(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force"])?;
     let [certificate, key] = words else {
@@ -68,7 +70,7 @@ pub(crate) fn load(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// `pcs pcsd sync-certificates`
+/// Runs `pcs pcsd sync-certificates`.
 pub(crate) fn spread(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--request-timeout", "--skip-offline"])?;
     if !words.is_empty() {
@@ -88,7 +90,8 @@ pub(crate) fn spread(context: &mut Context, words: &[String]) -> Cli {
     let mut done: BTreeMap<String, KnownHost> = BTreeMap::new();
     let mut troubles = Vec::new();
     let fields = |_: &RemoteHost| pair.fields();
-    // one that shows it already, as this host may, is no other host than before
+    // A host may already present the new certificate. In that case, retry with the new fingerprint
+    // pinned.
     let pinned = |peer: &RemoteHost| RemoteHost {
         host: KnownHost { fingerprint: Some(pair.fingerprint.clone()), ..peer.host.clone() },
         ..peer.clone()

@@ -1,4 +1,4 @@
-//! `pcs pcsd`: the management agents themselves.
+//! `pcs pcsd`: commands for the management daemon.
 
 pub(crate) mod certificate;
 
@@ -11,10 +11,10 @@ use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 use client::peers::{Fields, RemoteHost, Trouble, ask_all};
 
-/// A daemon that is up answers at once.
+/// The timeout for a status check. It is short because a running pcsd responds immediately.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// `pcs pcsd …`
+/// Runs `pcs pcsd …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     match words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         Some(("status", rest)) => status(context, rest),
@@ -27,7 +27,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Takes back tokens that this host's pcsd has given out.
+/// Revokes tokens that the local pcsd has issued.
 fn deauth(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&[])?;
     let fields = vec![("data_json", hosts::json(&words)?)];
@@ -38,9 +38,9 @@ fn deauth(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Lets this host's pcsd take a token that somebody else made, from a file.
+/// Reads an externally generated token from a file and registers it with the local pcsd.
 fn accept_token(context: &mut Context, words: &[String]) -> Cli {
-    /// No token is longer; one that is empty would let everybody in.
+    /// The maximum length of a token.
     const TOKEN_MAX: u64 = 256;
     context.supports(&[])?;
     let [file] = words else {
@@ -59,7 +59,7 @@ fn accept_token(context: &mut Context, words: &[String]) -> Cli {
     hosts::local(Request::AcceptToken, fields, hosts::LOCAL_TIMEOUT).map(drop)
 }
 
-/// Prints which hosts' pcsd answers.
+/// Prints the status of pcsd on each host.
 pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--output-format", "--request-timeout"])?;
     let format = context.output_format(&["json", "text"])?;
@@ -82,7 +82,7 @@ pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
     if offline && !words.is_empty() { Err(Failure::Exit(2)) } else { Ok(()) }
 }
 
-/// Says of each host whether its pcsd answers: `Online`, `Offline`, `Unable to authenticate`.
+/// Returns the status of pcsd on each host: `Online`, `Offline` or `Unable to authenticate`.
 pub(crate) fn status_lines(names: &[String]) -> Cli<Vec<(String, &'static str)>> {
     let known = hosts::known_hosts()?;
     let mut states: BTreeMap<String, &'static str> = BTreeMap::new();
@@ -112,8 +112,8 @@ pub(crate) fn status_lines(names: &[String]) -> Cli<Vec<(String, &'static str)>>
     Ok(lines)
 }
 
-/// Sets the password that `pcs host auth` asks for on this host, where there is no PAM or no
-/// system user for it.
+/// Sets the password for `pcs host auth` on this host, for systems without PAM or without the
+/// system user.
 fn passwd(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-p"])?;
     match words {

@@ -22,7 +22,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Splits words at keywords, each of which has something to say.
+/// Splits the arguments at keywords. Fails if a keyword is not followed by any option.
 fn sections(words: &[String], command: &'static str) -> Cli<Sections> {
     let sections = Sections::split(words, &KEYWORDS);
     if !sections.first.is_empty() {
@@ -36,7 +36,8 @@ fn sections(words: &[String], command: &'static str) -> Cli<Sections> {
     Ok(sections)
 }
 
-/// Reads what both `create` and `reset` take; `create` begins the container with its type.
+/// Parses the arguments of `create` and `reset`. With `with_type`, the container section starts
+/// with the container type.
 fn parse(words: &[String], with_type: bool, command: &'static str) -> Cli<Request> {
     let sections = sections(words, command)?;
     let mut container = sections.flat("container");
@@ -83,7 +84,7 @@ fn reset(context: &mut Context, words: &[String]) -> Cli {
     context.wait_until_done(wait)
 }
 
-/// Reads `add OPTIONS` and `remove ID…` behind `port-map` or `storage-map`.
+/// Parses `add OPTIONS` and `remove ID…` after `port-map` or `storage-map`.
 fn changes(sections: &Sections, keyword: &'static str) -> Cli<(Vec<Pairs>, Vec<String>)> {
     let (mut add, mut gone) = (Vec::new(), Vec::new());
     for words in sections.each(keyword) {

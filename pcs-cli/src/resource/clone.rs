@@ -23,7 +23,7 @@ pub(crate) fn clone(context: &mut Context, words: &[String], promotable: bool) -
         matches!(element.name(), "primitive" | "group")
             && !pcs::resource::parent(&cib, id).is_some_and(pcs::resource::is_clone)
     });
-    // what can't be cloned is told by itself
+    // Skip the warning if the resource cannot be cloned, because an error follows anyway.
     if !options.is_empty() && is_free {
         context.deprecated("configuring meta attributes without specifying the 'meta' keyword is deprecated and will be removed in a future release");
     }

@@ -17,7 +17,8 @@ pub(crate) fn resource(context: &mut Context, words: &[String]) -> Cli {
     let mut options = OPTIONS.to_vec();
     options.push("--future");
     if !context.has("--future") {
-        // groups are words there
+        // With `--future`, these options are replaced by the keywords `group`, `before` and
+        // `after`.
         options.extend(["--before", "--after", "--group"]);
     }
     context.supports(&options)?;
@@ -43,7 +44,7 @@ pub(crate) fn resource(context: &mut Context, words: &[String]) -> Cli {
     if wait.is_some() { context.expect_active(id, expected) } else { Ok(()) }
 }
 
-/// Takes `--wait`. What is wrong with it is said only of an agent that is there.
+/// Parses `--wait`. A missing agent is reported before an invalid `--wait`.
 fn wait(
     context: &mut Context,
     request: &Request,
@@ -142,7 +143,7 @@ fn parse(context: &mut Context, words: &[String], future: bool, request: &mut Re
     Ok(())
 }
 
-/// Says what becomes of `op` or `meta` behind `clone`, `promotable` or `bundle`.
+/// Returns the deprecation warning for `op` or `meta` after `clone`, `promotable` or `bundle`.
 fn inner_section_moves(keyword: &str, inner: &str) -> String {
     let (now, future) = match (inner, keyword) {
         ("op", _) => (
@@ -168,13 +169,14 @@ struct Parts {
     rest: Vec<(&'static str, Vec<String>)>,
 }
 
-/// Splits words at `clone`, `promotable` and `bundle`; counts how many different ones came.
+/// Splits the arguments at `clone`, `promotable` and `bundle`. Also returns the number of such
+/// sections.
 fn top_parts(words: &[String]) -> (usize, Parts) {
     let mut parts = Parts { first: Vec::new(), rest: Vec::new() };
     for word in words {
         let keyword = ["clone", "promotable", "bundle"].into_iter().find(|keyword| keyword == word);
         match (keyword, parts.rest.last_mut()) {
-            // said again, it goes on
+            // A repeated keyword continues the current section.
             (Some(keyword), Some((last, _))) if keyword == *last => {}
             (Some(keyword), _) => parts.rest.push((keyword, Vec::new())),
             (None, Some((_, section))) => section.push(word.clone()),
@@ -184,7 +186,7 @@ fn top_parts(words: &[String]) -> (usize, Parts) {
     (parts.rest.len(), parts)
 }
 
-/// Takes the optional id off the words behind `clone`.
+/// Splits the words after `clone` into the optional clone id and the rest.
 fn clone_words(words: &[String]) -> (Option<String>, &[String]) {
     match words.split_first() {
         Some((first, rest)) if !first.contains('=') => (Some(first.clone()), rest),
@@ -192,7 +194,7 @@ fn clone_words(words: &[String]) -> (Option<String>, &[String]) {
     }
 }
 
-/// Returns the bundle of the words behind `bundle`.
+/// Returns the bundle id, which must be the only word after `bundle`.
 fn only_bundle(words: &[String]) -> Cli<String> {
     match words {
         [one] => Ok(one.clone()),
@@ -249,7 +251,8 @@ fn target(
     })
 }
 
-/// The grammar of `--future`: `meta` belongs to the section it stands in, and groups are words.
+/// Parses the `--future` syntax, in which `meta` applies to the enclosing section and `group` is a
+/// keyword.
 fn parse_future(words: &[String], request: &mut Request) -> Cli {
     let mut parts: Vec<(&'static str, Vec<String>)> = vec![("", Vec::new())];
     for word in words {

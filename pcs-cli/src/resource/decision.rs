@@ -1,5 +1,5 @@
-//! The document that a decision is explained from: the running cluster's, a file, or what the cluster kept of
-//! a time; as it is, or as if nodes had come or gone.
+//! Loads the CIB for `pcs resource explain` from the running cluster, a file or a saved scheduler
+//! input, and applies `--node-up` and `--node-down`.
 
 use std::path::Path;
 use std::time::Duration;
@@ -14,16 +14,17 @@ use crate::hosts;
 use client::peers::{RemoteHost, ask_all};
 use client::{cib_source, saved_inputs};
 
-/// A host that is down must not hold up the answer of the others.
+/// The timeout for fetching a saved scheduler input, so that an unreachable host does not block the
+/// command.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Options that say where the document comes from; only one can be given.
+/// The mutually exclusive options that select the source of the CIB.
 const SOURCES: [&str; 3] = ["--at", "--xml", "-f"];
 
-/// All options that this file takes.
+/// All options that this module handles.
 pub(super) const OPTIONS: [&str; 5] = ["--at", "--node-down", "--node-up", "--xml", "-f"];
 
-/// Reads the document, and says where it is from if that is a time.
+/// Reads the CIB. With `--at`, also returns a line that names the saved scheduler input.
 pub(super) fn read(context: &mut Context) -> Cli<(Element, Option<String>)> {
     let given: Vec<&str> = SOURCES.into_iter().filter(|option| context.has(option)).collect();
     if given.len() > 1 {
@@ -49,9 +50,10 @@ pub(super) fn read(context: &mut Context) -> Cli<(Element, Option<String>)> {
     Ok((document, origin))
 }
 
-/// Finds what the cluster decided from at a time, on whatever node that was kept.
+/// Searches all nodes for the newest scheduler input saved at or before a time. Returns the node
+/// name and the input.
 fn at_time(context: &Context, text: &str) -> Cli<(String, SavedInput)> {
-    // who names a second means all of it
+    // Compare whole seconds, so that inputs saved during the given second are included.
     let moment = cluster::report::moment(text)?.as_second();
     let directory = hosts::paths().pengine_dir();
     let conf = hosts::local_conf(context)?;
@@ -68,7 +70,7 @@ fn at_time(context: &Context, text: &str) -> Cli<(String, SavedInput)> {
     let fields = |_: &RemoteHost| vec![("until", moment.to_string())];
     hosts::run(ask_all(&peers, Request::SchedulerInput, fields, PATIENCE, |name, answer| {
         match answer.map_err(|trouble| trouble.text(name)) {
-            // a pcsd that cannot tell, or that has none, has nothing to add
+            // Ignore a response that is invalid or contains no input.
             Ok(answer) => {
                 let input = serde_json::from_str::<Option<SavedInput>>(&answer.body);
                 found.extend(input.ok().flatten().map(|input| (name.to_owned(), input)));
@@ -76,7 +78,7 @@ fn at_time(context: &Context, text: &str) -> Cli<(String, SavedInput)> {
             Err(why) => print_error(&format!("Warning: {why}")),
         }
     }))?;
-    // what this node has is told by its name where its pcsd answers
+    // On a tie, prefer the copy from pcsd, because it comes with the real node name.
     let newest = found.into_iter().max_by_key(|(name, input)| (input.time, name != "this node"));
     match newest {
         Some(newest) => Ok(newest),

@@ -1,4 +1,4 @@
-//! `pcs resource explain`: why a resource is where it is, and why what happens to it happens.
+//! `pcs resource explain`: gives the reasons for a resource's placement and planned actions.
 
 use cib::Element;
 use client::live::Excerpt;
@@ -15,25 +15,26 @@ use crate::json;
 use crate::resource::decision;
 use crate::resource::resource_record::{self, Record};
 
-/// What JSON readers get.
+/// The JSON output of the command.
 #[derive(Serialize)]
 struct Answer<'a> {
     resources: Vec<Account>,
-    /// Fencing that the plan has, whatever resource it is for.
+    /// All planned fencing actions, including those unrelated to the resources.
     fencing: Vec<&'a pengine::PlannedAction>,
 }
 
-/// An explanation with what is said first.
+/// The explanation of one resource, with a summary and a suggested remedy.
 #[derive(Serialize)]
 struct Account {
     verdict: String,
     remedy: Option<String>,
     #[serde(flatten)]
     explanation: Explanation,
-    /// How its recurring operations go; empty where the running cluster was not asked.
+    /// The statistics of the resource's recurring operations. Empty if the running cluster was not
+    /// queried.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     recurring: Vec<Repetition>,
-    /// How long its other operations take.
+    /// The durations of the resource's non-recurring operations.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     durations: Vec<Durations>,
 }
@@ -146,13 +147,14 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 
 fn explained(document: &Element, id: Option<&str>) -> Explained<()> {
     let (now, options) = clock::scheduler();
-    // the process ends soon: what the plan was made from need not be taken apart
+    // The process exits soon, so the scheduler need not free its data.
     let options = pengine::Options { is_last: true, ..options };
     let about = id.map_or(About::Everything, About::ResourceAndStopped);
     explain_into(document, now, &options, about, ())
 }
 
-/// Explains a resource of the running cluster from what it depends on; none where that takes the whole document.
+/// Explains a resource using only the part of the CIB that it depends on. Returns `None` if the
+/// whole CIB is needed.
 fn from_excerpt(context: &mut Context, id: &str) -> Cli<Option<(Element, Explained<()>)>> {
     if decision::OPTIONS.iter().any(|option| context.has(option)) {
         return Ok(None);
@@ -160,7 +162,8 @@ fn from_excerpt(context: &mut Context, id: &str) -> Cli<Option<(Element, Explain
     let Excerpt { document, is_whole } = context.about_resource(id)?;
     let document = context.upgraded(document)?;
     let explained = explained(&document, Some(id));
-    // the columns of a plan's lines are as wide as the widest, whatever that is about
+    // Planned actions need the whole CIB, because their column widths depend on the actions of all
+    // resources.
     let has_lines = !explained.plan.report.actions.is_empty();
     let is_enough = is_whole || (!has_lines && excerpt::is_enough(&document, id, &explained));
     Ok(is_enough.then_some((document, explained)))

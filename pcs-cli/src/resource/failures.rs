@@ -9,7 +9,7 @@ use wire::tools::action::{Kind, Target};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::words;
 
-/// Which failures are meant.
+/// The arguments that select failures.
 #[derive(Debug, Default)]
 struct Words {
     resource: Option<String>,
@@ -20,7 +20,7 @@ struct Words {
 
 fn parse(context: &Context, words: &[String]) -> Cli<Words> {
     let mut parsed = Words {
-        // as cleanup was spelled in 0.9
+        // `--node` is the syntax of pcs 0.9.
         node: context.arguments.value("--node").map(str::to_owned),
         ..Words::default()
     };
@@ -149,7 +149,7 @@ pub(crate) fn failcount(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Runs `pcs resource cleanup` or `refresh`, and the same of `pcs stonith`.
+/// Runs `cleanup` or `refresh` of `pcs resource` and `pcs stonith`.
 pub(crate) fn forget(context: &mut Context, words: &[String], refresh: bool) -> Cli {
     context.supports(&["--strict", "--full", "--node", "--plan"])?;
     let words = parse(context, words)?;

@@ -1,4 +1,4 @@
-//! `pcs resource restart` and `debug-*`: what only makes sense where a cluster runs.
+//! `pcs resource restart` and `pcs resource debug-*`.
 
 use admin::resource::{RestartRequest, RestartTimeout};
 use cib::Element;
@@ -9,7 +9,7 @@ use status::effective;
 
 use crate::context::{Cli, Context, Failure, fail};
 
-/// Runs one of the commands.
+/// Runs `restart` or a `debug-*` command.
 pub(crate) fn run(context: &mut Context, command: &str, words: &[String]) -> Cli {
     match command {
         "restart" => restart(context, words),
@@ -17,8 +17,8 @@ pub(crate) fn run(context: &mut Context, command: &str, words: &[String]) -> Cli
     }
 }
 
-/// Stops a resource and starts it again, waiting for both; of a clone or bundle perhaps only what
-/// is on one node.
+/// Stops and starts a resource, and waits for both. A clone or bundle can be restarted on a single
+/// node.
 fn restart(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--wait", "--plan"])?;
     let (given, node) = match words {
@@ -34,7 +34,7 @@ fn restart(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Runs an agent's action here, outside the cluster.
+/// Runs an agent action on this host, bypassing the cluster.
 fn debug(context: &mut Context, command: &str, words: &[String]) -> Cli {
     context.supports(&["--full", "--force", "-f"])?;
     if context.is_plan() {
@@ -77,7 +77,7 @@ fn debug(context: &mut Context, command: &str, words: &[String]) -> Cli {
     if done.code == 0 { Ok(()) } else { Err(Failure::Exit(done.code)) }
 }
 
-/// Finds the primitive whose agent is to be run by hand.
+/// Finds the primitive `id`. If `id` is another kind of resource, the error lists its members.
 pub(super) fn primitive<'a>(
     context: &mut Context,
     cib: &'a Element,

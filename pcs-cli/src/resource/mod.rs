@@ -75,7 +75,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "relocate" => relocate::run(context, rest),
         "restart" | "debug-start" | "debug-stop" | "debug-monitor" | "debug-promote"
         | "debug-demote" => live::run(context, command, rest),
-        // as these were spelled up to 0.10
+        // `show` and `master` are the syntax of pcs 0.10 and earlier.
         "show" => {
             context.deprecated("'pcs resource show' is now 'pcs resource status' and 'pcs resource config <id>'; the old spelling still works");
             if rest.is_empty() {
@@ -126,17 +126,17 @@ fn list(context: &mut Context, words: &[String]) -> Cli {
     print_agents(context, &found, filter.is_some(), "resource")
 }
 
-/// An agent that can be used, and what it says of itself.
+/// An available agent and its description.
 #[derive(Clone, Debug, serde::Serialize)]
 pub(crate) struct Described {
-    /// Its name as commands take it.
+    /// The agent name in the form that commands accept.
     pub(crate) name: String,
-    /// In one line; none where that was not wanted or there is none.
+    /// The one-line description, or `None` if the agent has none or `--nodesc` is given.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) description: Option<String>,
 }
 
-/// Prints a list of agents, or that there are none.
+/// Prints a list of agents. Fails if the list is empty.
 pub(crate) fn print_agents(
     context: &mut Context,
     found: &[Described],
@@ -159,7 +159,7 @@ pub(crate) fn print_agents(
     Ok(())
 }
 
-/// Lists agents, each with its description where it has one.
+/// Returns the agents in `names` that match `filter`, optionally with their descriptions.
 pub(crate) fn described(
     env: &pcs::Environment<'_>,
     names: Vec<String>,
@@ -173,7 +173,7 @@ pub(crate) fn described(
             continue;
         }
         let shown = if name.is_stonith() { name.kind.clone() } else { full };
-        // an agent without metadata can't be used, so it is not offered
+        // An agent without metadata is unusable, so it is not listed.
         let description = if with_description {
             let Ok(metadata) = env.agents.metadata(&name) else { continue };
             metadata.shortdesc.map(|text| text.replace('\n', " "))
@@ -185,7 +185,7 @@ pub(crate) fn described(
     found
 }
 
-/// Describes an agent.
+/// Runs `describe` for a resource agent or a fence agent.
 pub(crate) fn describe(context: &mut Context, words: &[String], stonith: bool) -> Cli {
     context.supports(&["--full", "--output-format"])?;
     let json = context.output_format(&["json", "text"])? == "json";
@@ -285,7 +285,7 @@ fn agents(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Shows what is configured: resources, or fence devices.
+/// Prints the configuration of resources or fence devices.
 pub(crate) fn config(context: &mut Context, words: &[String], stonith: bool) -> Cli {
     context.supports(&["-f", "--output-format", "--show-secrets"])?;
     let format = context.output_format(&["cmd", "json", "text"])?;
@@ -337,7 +337,8 @@ pub(crate) fn config(context: &mut Context, words: &[String], stonith: bool) -> 
     Ok(())
 }
 
-/// Returns those ids that are fence devices, or those that are not.
+/// Returns the ids that name fence devices if `stonith` is set, otherwise the ids that name other
+/// resources.
 fn ids_of_kind(cib: &Element, ids: &[String], stonith: bool) -> Vec<String> {
     ids.iter()
         .filter(|id| resource::find(cib, id).is_some_and(|e| resource::is_stonith(e) == stonith))
@@ -345,7 +346,7 @@ fn ids_of_kind(cib: &Element, ids: &[String], stonith: bool) -> Vec<String> {
         .collect()
 }
 
-/// Returns the ids with those of what is tagged instead of tags.
+/// Replaces each tag in `ids` with the ids that it refers to.
 fn without_tags(cib: &Element, ids: &[String]) -> Vec<String> {
     let tags = cib.at(&["configuration", "tags"]);
     let tagged = |id: &String| tags?.children().find(|tag| tag.id() == Some(id));
@@ -359,7 +360,7 @@ fn without_tags(cib: &Element, ids: &[String]) -> Vec<String> {
     all
 }
 
-/// Refuses resources in a command for fence devices, and the other way round; a tag counts as what it is on.
+/// Rejects resources in a command for fence devices, and vice versa. Tags are expanded first.
 pub(crate) fn only(context: &mut Context, ids: &[String], stonith: bool, instead: &str) -> Cli {
     let cib = context.configuration()?;
     let wrong = ids_of_kind(&cib, &without_tags(&cib, ids), !stonith);
@@ -376,7 +377,7 @@ pub(crate) fn only(context: &mut Context, ids: &[String], stonith: bool, instead
     fail(format!("This command does not accept {what}.{hint}"))
 }
 
-/// Deletes resources, or fence devices.
+/// Deletes resources or fence devices.
 pub(crate) fn delete_resources(context: &mut Context, words: &[String], stonith: bool) -> Cli {
     context.supports(&["-f", "--force", "--future", "--no-skip", "--wait"])?;
     let area = if stonith { "stonith" } else { AREA };
@@ -447,7 +448,7 @@ fn ungroup(context: &mut Context, words: &[String], command: &'static str) -> Cl
     context.wait_until_done(wait)
 }
 
-/// Enables resources, or fence devices.
+/// Enables resources or fence devices.
 pub(crate) fn enable_resources(context: &mut Context, words: &[String], stonith: bool) -> Cli {
     context.supports(&["--wait", "-f"])?;
     if words.is_empty() {
@@ -464,10 +465,10 @@ pub(crate) fn enable_resources(context: &mut Context, words: &[String], stonith:
     words.iter().try_for_each(|id| context.expect_active(id, true))
 }
 
-/// Disables resources, or fence devices.
+/// Disables resources or fence devices.
 pub(crate) fn disable_resources(context: &mut Context, words: &[String], stonith: bool) -> Cli {
     let mut options = vec!["--wait", "-f", "--force"];
-    // a file shows no effects on other resources, and pcs asks for those of fence devices no more
+    // Like the original pcs, reject the simulation options for fence devices in a file.
     if !(stonith && context.has("-f")) {
         options.extend(["--brief", "--safe", "--simulate", "--no-strict"]);
     }
@@ -532,7 +533,7 @@ fn manage(context: &mut Context, words: &[String], on: bool) -> Cli {
     })
 }
 
-/// Changes a resource, or a fence device.
+/// Updates a resource or a fence device.
 pub(crate) fn update_resource(context: &mut Context, words: &[String], stonith: bool) -> Cli {
     let area = if stonith { "stonith" } else { AREA };
     let [id, rest @ ..] = words else {
@@ -657,7 +658,7 @@ fn utilization(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Shows or sets what somebody wrote about an element.
+/// Prints or sets the description of an element.
 pub(crate) fn description(context: &mut Context, words: &[String], area: &'static str) -> Cli {
     context.supports(&["-f"])?;
     match words {

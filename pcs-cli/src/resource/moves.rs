@@ -8,7 +8,7 @@ use status::clock;
 
 use crate::context::{Cli, Context, Failure, fail};
 
-/// What can be said behind a resource: a node and a lifetime.
+/// The optional arguments after the resource id.
 #[derive(Debug, Default)]
 struct Words {
     node: Option<String>,
@@ -80,7 +80,7 @@ pub(crate) fn move_with_constraint(context: &mut Context, words: &[String]) -> C
     constrain(context, words, "move-with-constraint", ban::prefer)
 }
 
-/// Runs `pcs resource move ID [NODE]`: moves it, then takes the constraint back.
+/// Runs `pcs resource move ID [NODE]`, which moves the resource with a temporary constraint.
 pub(crate) fn move_resource(context: &mut Context, words: &[String]) -> Cli {
     context.supports_hinted(&["--promoted", "--strict", "--wait", "--autodelete", "--plan"])?;
     let Some((id, rest)) = words.split_first() else {
@@ -127,18 +127,20 @@ pub(crate) fn clear(context: &mut Context, words: &[String]) -> Cli {
     context.wait_and_locate(wait, id)
 }
 
-/// Returns a duration with its `P`, which may be left out: `1D` is a day, `5M` are five months, `1H` is an hour.
+/// Prepends the ISO 8601 `P` to a duration that starts with a digit. `1D` is a day, `5M` is five
+/// months and `1H` is an hour.
 fn written(lifetime: &str) -> String {
     let mark = if lifetime.starts_with(|c: char| c.is_ascii_digit()) { "P" } else { "" };
     format!("{mark}{lifetime}")
 }
 
-/// Reads a duration, in which Pacemaker needs no `T` before hours and seconds.
+/// Parses an ISO 8601 duration. As in Pacemaker, the `T` before hours and seconds is optional.
 fn duration(text: &str) -> Option<Duration> {
     Duration::parse(text).or_else(|| Duration::parse(&text.replacen('P', "PT", 1)))
 }
 
-/// Returns the moment after a time like `PT1H`, `1D` or `1h` as ISO 8601; none when it is no time.
+/// Returns the current time plus a duration such as `PT1H`, `1D` or `1h`, in ISO 8601. Returns
+/// `None` if the duration is invalid.
 fn after(lifetime: &str) -> Option<String> {
     if let Some(duration) = duration(&written(lifetime)) {
         let now = Moment { seconds: Timestamp::now().as_second(), offset: 0 };

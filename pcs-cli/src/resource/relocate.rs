@@ -1,4 +1,4 @@
-//! `pcs resource relocate`: resources go where they would be if they did not stick.
+//! `pcs resource relocate`: moves resources to the nodes that they would prefer without stickiness.
 
 use cib::Element;
 use pcs::resource::relocate::{self, Preference};
@@ -101,7 +101,7 @@ fn line(preference: &Preference) -> String {
     }
 }
 
-/// Says which constraints would come and go where the cluster is that of a file.
+/// Prints the constraints that a relocation would create and remove, for `dry-run` with `-f`.
 fn tell_moves(context: &mut Context, resources: &[String]) -> Cli {
     let wanted = preferences(context, resources)?;
     let moving: Vec<Preference> = wanted.into_iter().filter(Preference::is_elsewhere).collect();
@@ -121,7 +121,7 @@ fn tell_moves(context: &mut Context, resources: &[String]) -> Cli {
     Ok(())
 }
 
-/// Moves resources with constraints that go again when it is done.
+/// Moves resources to their preferred nodes with temporary constraints.
 fn move_all(context: &mut Context, resources: &[String]) -> Cli {
     let timeout = context.wait_timeout()?;
     refuse_missing(context, resources)?;

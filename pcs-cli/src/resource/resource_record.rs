@@ -1,4 +1,5 @@
-//! What happened to a resource, what is waited for, and how its operations go: what no plan knows.
+//! Runtime information for `pcs resource explain`: a resource's past events, operation statistics,
+//! and anything that the cluster is waiting for.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,18 +18,19 @@ use status::past_text;
 use crate::context::{Cli, Context, fail};
 use crate::hosts;
 
-/// So many events are told of how a resource came where it is.
+/// The number of recent events that are shown for a resource.
 const EVENTS: usize = 5;
 
-/// The files of events are searched once for each name; for more names all events are read instead.
+/// The maximum number of ids to search the event files for. Each id takes one pass, so with more
+/// ids all events are read instead.
 const SEARCHED_MAX: usize = 20;
 
-/// A host that does not answer must not hold up the explanation.
+/// The timeout for querying a node, so that an unresponsive host does not delay the explanation.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// What the running cluster knows of a resource beside its document.
+/// Information about a resource that the running cluster keeps outside the CIB.
 pub(super) struct Record {
-    /// It, and those that it has inside.
+    /// The ids of the resource and of its members.
     ids: Vec<String>,
     info: LiveInfo,
     events: Vec<Event>,
@@ -36,7 +38,8 @@ pub(super) struct Record {
 }
 
 impl Record {
-    /// Asks for everything about a resource; `inside` are the primitives and instances that it stands for.
+    /// Collects the runtime information about resource `id`. `inside` lists its primitives and
+    /// clone instances.
     pub(super) fn of(context: &mut Context, id: &str, inside: &[&Explanation]) -> Cli<Self> {
         let info =
             context.live()?.info_with_obstacles().or_else(|error| fail(error.to_string()))?;
@@ -53,13 +56,13 @@ impl Record {
                 _ => event_files::read(&directory, usize::MAX),
             });
             let recurring = recurring(id, &nodes, &info.local_node);
-            // only root may read them; the explanation is good without
+            // Only root can read the events, and the explanation is still useful without them.
             (events.join().ok().and_then(Result::ok).unwrap_or_default(), recurring)
         });
         Ok(Self { ids: ids.into_iter().map(str::to_owned).collect(), info, events, recurring })
     }
 
-    /// Returns how the recurring operations of a primitive or instance go.
+    /// Returns the statistics of the recurring operations of a primitive or clone instance.
     pub(super) fn recurring_of(&self, explained: &Explanation) -> Vec<Repetition> {
         let id = &explained.resource;
         let base = id.split(':').next().unwrap_or_default();
@@ -69,12 +72,12 @@ impl Record {
         self.recurring.iter().filter(is_own).cloned().collect()
     }
 
-    /// Returns how long the operations of a primitive or instance take.
+    /// Returns the operation durations of a primitive or clone instance.
     pub(super) fn durations(&self, id: &str) -> Vec<Durations> {
         durations::durations(id, &self.events)
     }
 
-    /// Returns what the cluster waits for before it goes on with the resource.
+    /// Returns the conditions that the cluster is waiting for before it can act on the resource.
     pub(super) fn waited_for(&self, must_fence: bool) -> Vec<String> {
         let is_meant = |text: &&String| {
             (must_fence && text.contains("must be confirmed off"))
@@ -83,7 +86,7 @@ impl Record {
         self.info.waiting.iter().filter(is_meant).cloned().collect()
     }
 
-    /// Tells the last events of the resource, and whatever they are, how it came to the node where it is.
+    /// Formats the resource's recent events, plus the events that brought it to its current node.
     pub(super) fn how_it_came_here(self) -> Vec<String> {
         let events = self.events.into_iter().filter_map(|event| event.told());
         let mut lines = Vec::new();
@@ -97,8 +100,8 @@ impl Record {
     }
 }
 
-/// Picks the last events that are about some resources, the last plan that started one of them, and the failure before
-/// that.
+/// Selects the latest events about `ids`, the last plan that started one of these resources, and
+/// the last failure before that plan.
 fn that_tell_how(events: impl Iterator<Item = Told>, ids: &[String]) -> Vec<Told> {
     let is_own = |told: &Told| !told.is_routine && ids.iter().any(|id| told.is_about(id));
     let mut all: Vec<Told> = events.filter(is_own).collect();
@@ -114,7 +117,8 @@ fn that_tell_how(events: impl Iterator<Item = Told>, ids: &[String]) -> Vec<Told
     all.into_iter().enumerate().filter(|(at, _)| is_told(*at)).map(|(_, told)| told).collect()
 }
 
-/// Asks the executors of some nodes, by way of their pcsd; who does not answer is left out.
+/// Fetches the statistics of recurring operations from the executors of `nodes`, through pcsd.
+/// Nodes that do not respond are skipped.
 fn recurring(id: &str, nodes: &[&String], local: &str) -> Vec<Repetition> {
     let mut found = Vec::new();
     let mut add = |node: &str, answer: &str| {
@@ -147,14 +151,14 @@ fn recurring(id: &str, nodes: &[&String], local: &str) -> Vec<Repetition> {
                 }
             },
         );
-        // without the answers less is told
+        // The statistics are optional, so errors are ignored.
         let _asked = hosts::run(asked);
     }
     found.sort_by(|a, b| (&a.node, &a.resource).cmp(&(&b.node, &b.resource)));
     found
 }
 
-/// Says how a resource did so far, as the document tells.
+/// Formats a resource's failures and operation history from the CIB.
 pub(super) fn told(explanation: &Explanation, document: &Element) -> Vec<String> {
     let (id, nodes) = (&explanation.resource, &explanation.active_on);
     let mut lines = Vec::new();

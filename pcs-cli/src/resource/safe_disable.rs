@@ -1,11 +1,11 @@
-//! `pcs resource disable --safe` and `--simulate`: what else would happen.
+//! `pcs resource disable --safe` and `--simulate`, which check the effects on other resources.
 
 use pcs::resource::{enable, safe};
 
 use crate::context::{Cli, Context, fail, print_error};
 use admin::plan::{self, Teardown};
 
-/// Disables resources when nothing else is affected, or only shows what would be.
+/// Disables resources if no other resource is affected. With `--simulate`, only prints the effects.
 pub(crate) fn disable(context: &mut Context, words: &[String]) -> Cli {
     let (simulate, brief) = (context.has("--simulate"), context.has("--brief"));
     if simulate && context.has("--wait") {

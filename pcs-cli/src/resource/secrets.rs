@@ -1,5 +1,6 @@
-//! Parameters whose values are kept out of the document: `pcs … config` names them, and `--show-secrets` shows the
-//! values that this host has.
+//! Secret parameters, whose values are stored outside the CIB.
+//!
+//! `pcs … config` lists their names, and `--show-secrets` adds the values stored on this host.
 
 use exec::secrets::{MARK, Secrets};
 use pcs::nvset::PairView;
@@ -8,12 +9,13 @@ use pcs::resource::config::Resources;
 use crate::context::Context;
 use crate::hosts;
 
-/// Says whether the document has only a mark in the place of this value.
+/// Returns `true` if the value is the placeholder for a secret.
 pub(crate) fn is_secret(pair: &PairView) -> bool {
     pair.value == MARK
 }
 
-/// Reads the values of what is shown, where they are asked for; warns of those that are not here.
+/// With `--show-secrets`, loads the secrets of the `shown` resources into `all`. Warns about
+/// secrets that cannot be read.
 pub(crate) fn read(context: &mut Context, shown: &Resources, all: &mut Resources) {
     if !context.has("--show-secrets") {
         return;

@@ -1,4 +1,4 @@
-//! Configured resources as text and as commands.
+//! Formats resource configurations as text and as pcs commands.
 
 use pcs::nvset::SetView;
 use pcs::resource::config::{
@@ -7,12 +7,12 @@ use pcs::resource::config::{
 
 use super::secrets::is_secret;
 
-/// Indents lines by a level.
+/// Indents lines by one level.
 pub(crate) fn indent(lines: Vec<String>) -> Vec<String> {
     lines.into_iter().map(|line| if line.is_empty() { line } else { format!("  {line}") }).collect()
 }
 
-/// Writes `name=value` for people: quoted when the value would be taken apart.
+/// Formats `name=value` for display. The value is quoted if it contains whitespace or `=`.
 pub(crate) fn shown(name: &str, value: &str) -> String {
     if value.contains(|c: char| c.is_whitespace() || c == '=') {
         format!("{name}=\"{value}\"")
@@ -21,7 +21,7 @@ pub(crate) fn shown(name: &str, value: &str) -> String {
     }
 }
 
-/// Quotes a word for a shell when it needs it.
+/// Quotes a word for the shell, if necessary.
 pub(crate) fn quote(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "@%+=:,./-_".contains(c);
     if !text.is_empty() && text.chars().all(plain) {
@@ -31,22 +31,22 @@ pub(crate) fn quote(text: &str) -> String {
     }
 }
 
-/// Writes `name=value` for a shell.
+/// Formats `name=value` for the shell, quoting the name and the value separately.
 pub(crate) fn word(name: &str, value: &str) -> String {
     format!("{}={}", quote(name), quote(value))
 }
 
-/// Writes `name=value` for a shell, quoted as a whole: so pcs writes options of resources.
+/// Formats `name=value` for the shell, quoted as a whole, as the original pcs does for resource
+/// options.
 pub(crate) fn pair(name: &str, value: &str) -> String {
     quote(&format!("{name}={value}"))
 }
 
 fn sets(title: &str, sets: &[SetView]) -> Vec<String> {
     let mut lines = Vec::new();
-    // a set without anything in it says nothing
     for set in sets.iter().filter(|set| !set.nvpairs.is_empty() || set.rule.is_some()) {
         let options: Vec<String> = set.options.iter().map(|(k, v)| format!(" {k}={v}")).collect();
-        // a set that stands for an element's own name has no id
+        // The set synthesized for a legacy `master` element has no id.
         let id = format!(" {}", set.id);
         lines.push(format!("{title}:{}{}", id.trim_end(), options.concat()));
         lines
@@ -90,7 +90,7 @@ fn description(text: Option<&String>) -> Vec<String> {
     text.map(|text| format!("Description: {text}")).into_iter().collect()
 }
 
-/// Shows a primitive.
+/// Formats a primitive as text.
 pub(crate) fn primitive(view: &PrimitiveView, all: &Resources) -> Vec<String> {
     let agent = &view.agent_name;
     let provider =
@@ -275,7 +275,8 @@ fn bundle(view: &BundleView, all: &Resources) -> Vec<String> {
     lines
 }
 
-/// Shows resources: those that stand alone or were asked for by their ids first, then groups, clones, bundles.
+/// Formats resources in this order: primitives, groups, clones, bundles. A nested resource is also
+/// listed on its own if its id is in `requested_ids`.
 pub(crate) fn text(shown: &Resources, all: &Resources, asked_for: &[String]) -> Vec<String> {
     let inside: Vec<&String> = shown
         .groups
@@ -307,7 +308,7 @@ fn pairs(sets: &[SetView]) -> Vec<String> {
         .unwrap_or_default()
 }
 
-/// Joins the lines of a command for a shell.
+/// Joins lines with shell line continuations.
 fn joined(lines: &[String]) -> String {
     lines.join(" \\\n")
 }
@@ -386,7 +387,7 @@ fn bundle_command(view: &BundleView) -> String {
         [("port-map", port_options(view)), ("storage-map", storage_options(view))]
     {
         for (id, mut options) in mappings {
-            // an id that pcs would choose again need not be given
+            // Omit ids that pcs would generate anyway.
             if !id.starts_with(&format!("{}-{keyword}", view.id)) {
                 options.push(("id", id));
             }
@@ -400,16 +401,16 @@ fn bundle_command(view: &BundleView) -> String {
     joined(&lines)
 }
 
-/// Writes the command that gives an element its description, if it has one.
+/// Returns the command that sets an element's description, if it has one.
 fn description_command(id: &str, text: Option<&String>) -> Option<String> {
     let text = text.filter(|text| !text.is_empty())?;
     Some(format!("pcs cib element description {} {}", quote(id), quote(text)))
 }
 
-/// Writes the commands that build resources.
+/// Returns the commands that recreate the resources.
 pub(crate) fn commands(shown: &Resources) -> Vec<String> {
     let mut commands = commands_for_resources(shown);
-    // an element must be there before it is described
+    // Descriptions come last, because the elements must exist first.
     let described = (shown.bundles.iter().map(|view| (&view.id, &view.description)))
         .chain(shown.primitives.iter().map(|view| (&view.id, &view.description)))
         .chain(shown.groups.iter().map(|view| (&view.id, &view.description)))

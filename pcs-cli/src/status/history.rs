@@ -1,4 +1,4 @@
-//! `pcs status history`: what happened in the cluster, in sentences.
+//! `pcs status history`: prints past cluster events.
 
 use jiff::Timestamp;
 use status::clock;
@@ -9,7 +9,7 @@ use crate::cluster::report::moment;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 
-/// So many of the newest events are shown unless a time is given.
+/// The number of recent events shown unless `--from` or `--full` is given.
 const USUAL: usize = 50;
 
 /// Runs `pcs status history [ID…]`.
@@ -47,7 +47,7 @@ pub(super) fn run(context: &mut Context, ids: &[String]) -> Cli {
             && (ids.is_empty() || ids.iter().any(|id| told.is_about(id)))
             && (is_full || !told.is_routine)
     });
-    // nodes tell each other what they missed, so the order of lines is not that of time
+    // Events that a node missed are appended later, so the files are not in time order.
     told.sort_by_key(|(told, event)| (told.time, event.number));
     if from.is_none() && !is_full {
         told.drain(..told.len().saturating_sub(USUAL));
@@ -66,7 +66,8 @@ pub(super) fn run(context: &mut Context, ids: &[String]) -> Cli {
     Ok(())
 }
 
-/// Says that nothing was found, and where it was looked for: a name or a time may be mistyped.
+/// Returns the message for an empty result. The message repeats the filters, in case one was
+/// mistyped.
 fn nothing(ids: &[String], from: Option<i64>, to: Option<i64>) -> String {
     let mut text = "Nothing is known to have happened".to_owned();
     if !ids.is_empty() {

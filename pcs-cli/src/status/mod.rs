@@ -28,7 +28,7 @@ use crate::hosts;
 
 const AREA: &str = "status";
 
-/// So many resources are named in a warning.
+/// The maximum number of resources listed in a warning.
 const NAMED_MAX: usize = 5;
 
 /// Runs `pcs status …`.
@@ -54,7 +54,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Shows what `crm_mon --output-as=xml` shows.
+/// Prints the status in the format of `crm_mon --output-as=xml`.
 fn xml(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-f"])?;
     if !words.is_empty() {
@@ -84,7 +84,8 @@ fn wait(context: &mut Context, words: &[String]) -> Cli {
     if context.is_plan() {
         return Ok(());
     }
-    // nothing is done any more, yet it is not done: what ran on a lost node waits for its fencing
+    // An idle cluster may still be blocked, because the resources of a lost node cannot move until
+    // that node is fenced.
     let sight = look(context)?;
     let lost = facts::lost_nodes(&sight.seen.status);
     if lost.is_empty() || !sight.seen.summary.fencing {
@@ -97,19 +98,20 @@ fn wait(context: &mut Context, words: &[String]) -> Cli {
     ))
 }
 
-/// The state of the cluster a command looks at.
+/// A snapshot of the cluster's state.
 pub(crate) struct Sight {
     pub(crate) cib: Element,
     pub(crate) seen: Seen,
     pub(crate) info: Option<LiveInfo>,
 }
 
-/// Looks at the cluster, or at the file.
+/// Reads the state of the running cluster, or of the `-f` file.
 pub(crate) fn look(context: &mut Context) -> Cli<Sight> {
     let Excerpt { document, is_whole } = context.state()?;
     let mut sight = look_at(context, document)?;
     if !is_whole && sight.info.as_ref().is_some_and(|info| is_stopped_by_nodes(&sight.seen, info)) {
-        // the plan that tells what waits for them is made from all
+        // Finding the resources that wait for an offline node requires a scheduler run on the whole
+        // CIB.
         sight.cib = context.cib().and_then(|cib| context.upgraded(cib))?;
     }
     Ok(sight)
@@ -117,9 +119,9 @@ pub(crate) fn look(context: &mut Context) -> Cli<Sight> {
 
 fn look_at(context: &mut Context, cib: Element) -> Cli<Sight> {
     let (now, options) = clock::scheduler();
-    // what the state was made from is left to the end of the process, where that is soon
+    // Without `--watch` the process exits soon, so the scheduler need not free its data.
     let options = pengine::Options { is_last: !context.has("--watch"), ..options };
-    // a saved document may be of an old schema
+    // A saved CIB may use an old schema.
     let cib = context.upgraded(cib)?;
     let mut seen = Seen::of(&cib, now, &options);
     let info = if context.is_live() {
@@ -134,7 +136,7 @@ fn look_at(context: &mut Context, cib: Element) -> Cli<Sight> {
     Ok(Sight { cib, seen, info })
 }
 
-/// Warns of options that make a fence device do something else than the cluster asks for.
+/// Returns warnings about risky or invalid fence device options.
 fn doubtful_devices(cib: &Element) -> Vec<String> {
     let with = |good: &dyn Fn(&Element) -> bool| -> Vec<&str> {
         let devices = pcs::resource::primitives(cib).filter(|p| pcs::resource::is_stonith(p));
@@ -168,7 +170,7 @@ fn doubtful_devices(cib: &Element) -> Vec<String> {
     warnings
 }
 
-/// Says what should not stay as it is.
+/// Returns the warnings for `pcs status`.
 fn warnings(sight: &Sight) -> Vec<String> {
     let mut warnings = Vec::new();
     let lacks_devices = sight.seen.summary.fencing && !pcs::resource::config::can_fence(&sight.cib);
@@ -186,7 +188,7 @@ fn warnings(sight: &Sight) -> Vec<String> {
     warnings
 }
 
-/// Tells whether something may be stopped because a node is away.
+/// Returns `true` if a resource may be stopped because a node is offline.
 fn is_stopped_by_nodes(seen: &Seen, info: &LiveInfo) -> bool {
     fn is_stopped(resource: &ResourceStatus) -> bool {
         match resource.children.as_slice() {
@@ -198,8 +200,8 @@ fn is_stopped_by_nodes(seen: &Seen, info: &LiveInfo) -> bool {
     info.quorate && is_away && seen.status.resources.iter().any(is_stopped)
 }
 
-/// Names what does not run because a node is away. To find that out is work for the scheduler, so it is done
-/// only where a node is away and something is stopped.
+/// Returns warnings about resources that are stopped because a node is offline. Runs the scheduler
+/// only if `is_stopped_by_nodes` is `true`.
 fn stopped_until_back(sight: &Sight, info: &LiveInfo) -> Vec<String> {
     if !is_stopped_by_nodes(&sight.seen, info) {
         return Vec::new();
@@ -215,7 +217,7 @@ fn stopped_until_back(sight: &Sight, info: &LiveInfo) -> Vec<String> {
         .collect()
 }
 
-/// Says what a cluster with this document could not do, in crm_verify's words.
+/// Returns the fencing problems of a CIB file, worded as in `crm_verify`.
 fn doubts(sight: &Sight, lacks_devices: bool) -> Vec<String> {
     let mut lines = Vec::new();
     if lacks_devices {
@@ -261,7 +263,7 @@ fn full(context: &mut Context, words: &[String]) -> Cli {
 }
 
 fn full_once(context: &mut Context) -> Cli {
-    // pcsd is another process, and need not be waited for while the state is read
+    // Query pcsd in parallel with reading the cluster state.
     let state = context.is_live().then(|| std::thread::spawn(state_of_this_host));
     let sight = look(context)?;
     let name = match &sight.info {
@@ -292,19 +294,20 @@ fn full_once(context: &mut Context) -> Cli {
         daemons(context, state.join().ok().flatten());
     }
     if !context.has("--watch") {
-        // the process ends now: to take 1,000 resources apart would be a twentieth of its work
+        // The process is about to exit. With 1,000 resources, freeing the snapshot would take 5% of
+        // the run time.
         std::mem::forget(sight);
     }
     Ok(())
 }
 
-/// Asks the pcsd of this host what it knows of its daemons.
+/// Queries the local pcsd for the state of this host's daemons.
 fn state_of_this_host() -> Option<HostState> {
     let answer = hosts::local(Request::Status, Vec::new(), PCSD_PATIENCE);
     answer.ok().and_then(|text| serde_json::from_str(&text).ok())
 }
 
-/// Returns the whole status for programs.
+/// Returns the full status as JSON.
 fn everything(sight: &Sight, name: &str, warnings: &[String]) -> serde_json::Value {
     let failed = sight.seen.status.failed_operations.iter().map(FailedAction::of);
     let failed: Vec<FailedAction> = failed.collect();
@@ -335,12 +338,12 @@ fn tickets(cib: &Element) -> Vec<String> {
         .collect()
 }
 
-/// Shows the daemons of this host, as its pcsd knows them.
+/// Prints the state of this host's daemons, as reported by pcsd.
 fn daemons(context: &mut Context, state: Option<HostState>) {
     context.print("\nDaemon Status:");
     let Some(state) = state else {
-        // the node daemon answered, or there would be no status at all; a pcsd that takes
-        // connections and does not answer in time is there all the same
+        // The node daemon must be active, because it provided the status. pcsd counts as active if
+        // it accepts connections, even though it did not respond in time.
         let listens = std::os::unix::net::UnixStream::connect(hosts::paths().pcsd_socket()).is_ok();
         let pcsd = if listens { "active" } else { "inactive" };
         context.print(&format!("  corosync: active\n  pacemaker: active\n  pcsd: {pcsd}"));
@@ -353,7 +356,8 @@ fn daemons(context: &mut Context, state: Option<HostState>) {
     }
 }
 
-/// pcsd of this host answers at once or has other troubles than ours.
+/// The timeout for querying the local pcsd. It is short because a healthy pcsd responds
+/// immediately.
 const PCSD_PATIENCE: std::time::Duration = std::time::Duration::from_secs(3);
 
 fn cluster(context: &mut Context, words: &[String]) -> Cli {
@@ -364,7 +368,7 @@ fn cluster(context: &mut Context, words: &[String]) -> Cli {
     cluster_status(context)
 }
 
-/// Shows the cluster without its resources.
+/// Prints the cluster status without resources.
 pub(crate) fn cluster_status(context: &mut Context) -> Cli {
     let sight = look(context)?;
     let data = || {
@@ -402,7 +406,7 @@ pub(crate) fn cluster_status(context: &mut Context) -> Cli {
     Ok(())
 }
 
-/// Shows resources, or fence devices.
+/// Prints the status of resources or fence devices.
 pub(crate) fn resources(context: &mut Context, words: &[String], stonith: bool) -> Cli {
     context.shows_status = true;
     context.supports(&["-f", "--hide-inactive", "--output-format", "--watch"])?;
@@ -442,10 +446,10 @@ pub(crate) fn resources(context: &mut Context, words: &[String], stonith: bool) 
     resources_once(context, &asked, stonith)
 }
 
-/// What of all resources is asked for.
+/// The filter of `pcs resource status`.
 #[derive(Debug, Default)]
 struct Asked {
-    /// A resource's id, or a tag's.
+    /// A resource id or tag id.
     id: Option<String>,
     node: Option<String>,
 }

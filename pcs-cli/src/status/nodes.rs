@@ -27,7 +27,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// The same for programs: each node with all that is known of it.
+/// Prints the nodes with all their details as JSON.
 fn as_json(context: &mut Context, which: &str) -> Cli {
     let mut all = serde_json::Map::new();
     if matches!(which, "pacemaker" | "both") {
@@ -80,7 +80,7 @@ fn pacemaker(context: &mut Context) -> Cli {
     Ok(())
 }
 
-/// Returns the nodes that corosync.conf and the document name.
+/// Returns the node names in corosync.conf and those in the CIB.
 fn configured_names(context: &mut Context) -> Cli<(Vec<String>, Vec<String>)> {
     let corosync = hosts::conf_beside_document(context)?
         .map_or_else(Vec::new, |conf| hosts::node_names(&conf));
@@ -90,7 +90,7 @@ fn configured_names(context: &mut Context) -> Cli<(Vec<String>, Vec<String>)> {
     Ok((corosync, pacemaker))
 }
 
-/// Shows the nodes that are configured.
+/// Prints the configured nodes.
 pub(crate) fn configured(context: &mut Context) -> Cli {
     let (corosync, pacemaker) = configured_names(context)?;
     for (title, names) in [("Corosync Nodes:", corosync), ("Pacemaker Nodes:", pacemaker)] {
@@ -120,7 +120,7 @@ fn members(context: &mut Context) -> Cli {
     Ok(())
 }
 
-/// Shows who is here and how many votes each has.
+/// Prints the current members and their votes.
 pub(crate) fn corosync(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--output-format"])?;
     if !words.is_empty() {
@@ -135,7 +135,7 @@ pub(crate) fn corosync(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Shows whether there is a quorum and why.
+/// Prints the quorum state and the vote counts.
 pub(crate) fn quorum(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--output-format"])?;
     if !words.is_empty() {
@@ -145,7 +145,8 @@ pub(crate) fn quorum(context: &mut Context, words: &[String]) -> Cli {
     if context.as_json(|| &info.membership)? {
         return Ok(());
     }
-    // as pcs shows it: for programs, so with the column of the quorum device
+    // Like the original pcs, use the machine-readable style, which includes the quorum device
+    // column.
     let style = MemberStyle { machine: true, ..MemberStyle::default() };
     context.print(corosync_text::quorum(&info.membership, style, &summary_text::now()).trim_end());
     Ok(())

@@ -1,4 +1,5 @@
-//! `pcs status query resource`: answers for scripts, by text and by exit status.
+//! `pcs status query resource`: queries for scripts, which get the result as text and as the exit
+//! status.
 
 use cib::Element;
 use pcs::resource;
@@ -7,7 +8,7 @@ use pengine::status::{ResourceKind, ResourceStatus, Status};
 
 use crate::context::{Cli, Context, Failure, fail};
 
-/// What can be asked, each with the command whose usage is shown when its words make no sense.
+/// The supported queries, each written as its key in the usage table.
 const QUESTIONS: [&str; 11] = [
     "query resource <resource-id> exists",
     "query resource <resource-id> get-index-in-group",
@@ -22,7 +23,7 @@ const QUESTIONS: [&str; 11] = [
     "query resource <resource-id> is-type",
 ];
 
-/// Shows how a question is asked; all of them for a word that is none.
+/// Returns the usage error for a query. If the query is unknown, the usage covers all queries.
 fn usage(question: &str) -> Failure {
     let asked = QUESTIONS.iter().find(|command| command.split(' ').next_back() == Some(question));
     let command = asked.copied().unwrap_or("query resource <resource-id> ");
@@ -54,11 +55,11 @@ const STATES: [&str; 22] = [
     "unpromoted",
 ];
 
-/// What an answer is.
+/// The result of a query.
 enum Answer {
-    /// Yes or no, with lines that say more.
+    /// True or false, with optional lines of detail.
     Truth(bool, Vec<String>),
-    /// Lines.
+    /// Lines of text.
     Lines(Vec<String>),
 }
 
@@ -113,7 +114,7 @@ fn answer(
         }
         return Ok(Answer::Truth(found.is_some(), Vec::new()));
     }
-    // a type and a state may be typed in any letter case
+    // Types and states are case-insensitive.
     let mut rest = rest.to_vec();
     if let ("is-type" | "is-state", Some(word)) = (query, rest.first_mut()) {
         *word = word.to_lowercase();
@@ -153,7 +154,7 @@ fn answer(
             let ids = resource::members(element).filter_map(|m| m.id().map(str::to_owned));
             Ok(Answer::Lines(ids.collect()))
         }
-        // a line for a resource that runs nowhere, too
+        // A stopped resource prints an empty line.
         ("get-nodes", []) => {
             Ok(Answer::Lines(vec![::status::facts::active_nodes(cib, id).join("\n")]))
         }
@@ -186,7 +187,7 @@ fn answer(
 
 const TYPES: [&str; 4] = ["bundle", "clone", "group", "primitive"];
 
-/// Refuses a type that is none, and what a resource of a type can't be.
+/// Rejects an unknown resource type, and flags that do not apply to the type.
 fn check_type(kind: &str, flags: &[String]) -> Cli {
     if !TYPES.contains(&kind) {
         return fail(format!("'{kind}' is not a valid resource type value, use {}", quoted(TYPES)));
@@ -217,7 +218,7 @@ fn is_flagged(element: &Element, flag: &str) -> bool {
         "promotable" => {
             element.name() == "master" || (resource::is_clone(element) && meta("promotable"))
         }
-        // several copies on one node can only be told apart by their numbers
+        // A bundle with several replicas per host is implicitly globally unique.
         "unique" if element.name() == "bundle" => element
             .children()
             .filter_map(|container| container.get("replicas-per-host"))
@@ -257,10 +258,10 @@ fn inside(
     Ok(Answer::Truth(false, Vec::new()))
 }
 
-/// What may follow a state.
+/// The keywords that may follow the state in `is-state`.
 const QUALIFIERS: [&str; 3] = ["on-node", "members", "instances"];
 
-/// How many of several must be in a state.
+/// The quantifier for the members or instances that must be in a state.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Quantity {
     All,
@@ -292,7 +293,7 @@ fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) ->
     if !STATES.contains(&state.as_str()) {
         return fail(format!("'{state}' is not a valid state value, use {}", quoted(STATES)));
     }
-    // of what keeps its node while that is down, the node may be named
+    // `locked_to` may be followed directly by a node name.
     let (mut node, rest) = match rest {
         [lock, rest @ ..] if state == "locked_to" && !QUALIFIERS.contains(&lock.as_str()) => {
             (Some(lock.as_str()), rest)
@@ -335,12 +336,12 @@ fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) ->
     let each = |instance: &Vec<&ResourceStatus>| {
         members.unwrap_or(Quantity::All).holds(instance.iter().map(|p| holds(p, state, node)))
     };
-    // one instance is enough, unless somebody says otherwise
+    // By default, one matching instance is enough.
     let quantity = instances.unwrap_or(Quantity::Any);
     Ok(Answer::Truth(quantity.holds(groups.iter().map(each)), Vec::new()))
 }
 
-/// Says whether there may be several of a resource: it is a clone or a bundle, or in one.
+/// Returns `true` if the resource is a clone or bundle, or is inside one.
 fn has_instances(cib: &Element, element: &Element) -> bool {
     let is_it = |e: &Element| resource::is_clone(e) || e.name() == "bundle";
     let mut at = Some(element);
@@ -364,7 +365,7 @@ fn instances_of<'a>(status: &'a Status, id: &str) -> Vec<Vec<&'a ResourceStatus>
         found
     };
     match top.kind {
-        // a replica is shown as what runs in it
+        // The state of a bundle instance is the state of the replica itself.
         ResourceKind::Bundle { .. } if top.id == id => {
             top.children.iter().map(|replica| vec![replica]).collect()
         }
@@ -379,7 +380,8 @@ fn is_or_holds(resource: &ResourceStatus, id: &str) -> bool {
     resource.configured_id() == id || resource.children.iter().any(|child| is_or_holds(child, id))
 }
 
-/// Collects the primitives of what has this id; `meant`: it is around this resource.
+/// Collects the primitives that are, or are inside, resource `id`. `is_inside` is `true` if an
+/// ancestor of `resource` has that id.
 fn collect<'a>(
     resource: &'a ResourceStatus,
     id: &str,

@@ -1,4 +1,4 @@
-//! `--watch`: a state that is shown again when it has changed, until somebody ends it.
+//! `--watch`: redraws the status whenever it changes, until the user interrupts it.
 
 use std::io::Write as _;
 use std::time::Duration;
@@ -10,21 +10,21 @@ use status::events::Told;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 
-/// How often it is looked when nothing tells of a change.
+/// The default polling interval. A cluster event triggers an earlier refresh.
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// A cluster where much happens would keep the terminal busy with nothing else.
+/// The minimum time between refreshes, so that a busy cluster does not flood the terminal.
 const AT_LEAST: Duration = Duration::from_millis(200);
 
-/// So many events are shown below the state, where the terminal has room.
+/// The maximum number of events shown below the status.
 const EVENTS: usize = 5;
 
-/// Back to the corner; what is left of a former, longer screen is taken away behind each line.
+/// The escape sequence that moves the cursor to the top left corner.
 const HOME: &str = "\u{1b}[H";
 const END_OF_LINE: &str = "\u{1b}[K";
 const END_OF_SCREEN: &str = "\u{1b}[J";
 
-/// Returns how often is to be looked; none without `--watch`.
+/// Returns the polling interval, or `None` without `--watch`.
 pub(crate) fn pause(context: &Context) -> Cli<Option<Duration>> {
     if !context.has("--watch") {
         return Ok(None);
@@ -38,7 +38,7 @@ pub(crate) fn pause(context: &Context) -> Cli<Option<Duration>> {
     }
 }
 
-/// Shows it again and again. It ends when nobody reads it any more.
+/// Calls `show` repeatedly and prints its output when it changes. Returns when stdout is closed.
 pub(crate) fn run(
     context: &mut Context,
     pause: Duration,
@@ -48,7 +48,7 @@ pub(crate) fn run(
     loop {
         let shown = show(context);
         if let Err(failure) = shown {
-            // a cluster that is not there now may come back
+            // Show the error and keep polling, because the cluster may come back.
             context.stdout.clear();
             match failure {
                 Failure::Text(text) => context.print(&format!("Error: {text}")),
@@ -81,17 +81,18 @@ pub(crate) fn run(
     }
 }
 
-/// Returns the last events of the running cluster, for a state that is shown to people.
+/// Returns the latest events of the running cluster. Returns none if `state` is JSON.
 fn last_events(context: &Context, state: &str) -> Vec<String> {
     if !context.is_live() || state.starts_with(['{', '[']) {
         return Vec::new();
     }
-    // only root may read them; the state is good without
+    // Only root can read the events, and the status is still useful without them.
     let told = event_files::last(&hosts::paths().events_dir(), EVENTS).unwrap_or_default();
     told.iter().map(Told::line).collect()
 }
 
-/// Returns as much of a state as fits, and below it the newest events. These get a third of the rows at most.
+/// Fits the status and the newest events on one screen. The events take at most a third of the
+/// rows.
 fn screen(state: &str, events: &[String], (columns, rows): (usize, usize)) -> String {
     let mut below = (0..events.len()).map(|older| {
         let lines: String = events[older..].iter().map(|line| format!("  {line}\n")).collect();
@@ -118,13 +119,13 @@ fn wait(context: &mut Context, pause: Duration) {
     }
 }
 
-/// Sleeps in the kernel; nothing else is to be done meanwhile.
+/// Blocks the thread for `time`.
 fn sleep(time: Duration) {
     let time = rustix::event::Timespec {
         tv_sec: i64::try_from(time.as_secs()).unwrap_or(i64::MAX),
         tv_nsec: time.subsec_nanos().into(),
     };
-    // a signal that is not deadly only ends the pause early
+    // A signal only ends the sleep early, which is harmless.
     let _early = rustix::event::poll(&mut [], Some(&time));
 }
 

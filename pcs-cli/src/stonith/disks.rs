@@ -1,7 +1,9 @@
-//! `pcs stonith update-scsi-devices`: other disks for a device that cuts nodes off from shared storage.
+//! `pcs stonith update-scsi-devices`: changes the disks of a storage fence device without
+//! restarting resources.
 //!
-//! A change of such a device has every node unfenced anew, and what needs that restarted. Here the nodes get their
-//! new disks first, and their attributes say that they have them; so nothing is left to do for the cluster.
+//! Normally, changing such a device unfences every node again and restarts the resources that
+//! require unfencing. To avoid that, this command first unfences the nodes on the new disks and
+//! updates their digest attributes.
 
 use cib::Element;
 use client::peers::RemoteHost;
@@ -17,10 +19,10 @@ use crate::cluster::steps::{reachable, tell_each};
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 
-/// With what a node was unfenced: digests of all parameters, and of those that are no secrets.
+/// The node attributes that record the device parameters used for unfencing: a digest of all
+/// parameters, and a digest of the non-secret ones.
 const UNFENCED_WITH: [&str; 2] = ["#digests-all", "#digests-secure"];
 
-/// Runs the command.
 pub(super) fn update(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--request-timeout", "--skip-offline"])?;
     let usage = || Failure::Usage { area: AREA, command: "update-scsi-devices" };
@@ -52,7 +54,7 @@ pub(super) fn update(context: &mut Context, words: &[String]) -> Cli {
     context.push(&cib, &after)
 }
 
-/// Finds the device, as the fencer knows it.
+/// Finds the fence device `id`. Fails if it is disabled or does not fence through disks.
 fn device(cib: &Element, id: &str) -> Cli<pengine::FenceDevice> {
     let (now, _) = clock::scheduler();
     let found = pengine::fence_devices(cib, now).into_iter().find(|device| device.id == id);
@@ -76,7 +78,8 @@ fn device(cib: &Element, id: &str) -> Cli<pengine::FenceDevice> {
     Ok(device)
 }
 
-/// Returns the nodes that were unfenced since they came up, and with what.
+/// Returns each node that has been unfenced since it started, with its value of the digest
+/// `attribute`.
 fn unfenced(context: &mut Context, attribute: &str) -> Cli<Vec<(String, String)>> {
     let query = AttributeRequest {
         verb: Verb::Query.into(),
@@ -89,8 +92,10 @@ fn unfenced(context: &mut Context, attribute: &str) -> Cli<Vec<(String, String)>
     Ok(values.map(|one| (one.node, one.value)).collect())
 }
 
-/// Gives nodes access to new disks, and returns those that have it. One that `--skip-offline` leaves out gets it from
-/// the cluster, which then restarts what runs there; one that is down gets it when it comes up.
+/// Gives nodes access to the new disks, and returns the nodes that now have access.
+///
+/// The cluster later unfences a node skipped by `--skip-offline` and restarts its resources. A node
+/// that is down is unfenced when it starts.
 fn open(
     context: &Context,
     device: &pengine::FenceDevice,
@@ -111,8 +116,8 @@ fn open(
     Ok(peers.into_iter().map(|peer| peer.name).collect())
 }
 
-/// Notes on these nodes that they are unfenced with the device as it will be. What they were unfenced with before
-/// stays there, too: the configuration changes after this.
+/// Adds the digests of the changed device to the attributes of `nodes`. The old digests are kept,
+/// because the configuration changes only afterwards.
 fn note_digests(context: &mut Context, changed: &Element, id: &str, nodes: &[String]) -> Cli {
     let (now, _) = clock::scheduler();
     let digests = pengine::unfencing_digests(changed, now, id);

@@ -11,7 +11,7 @@ use crate::hosts;
 
 use super::AREA;
 
-/// Has a node fenced.
+/// Runs `pcs stonith fence`.
 pub(super) fn fence(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--off"])?;
     let [node] = words else { return Err(Failure::Usage { area: AREA, command: "fence" }) };
@@ -28,7 +28,7 @@ pub(super) fn fence(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Takes an operator's word that a node is off.
+/// Runs `pcs stonith confirm`, with which the user declares that a node is off.
 pub(super) fn confirm(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--yes"])?;
     let [node] = words else { return Err(Failure::Usage { area: AREA, command: "confirm" }) };
@@ -53,7 +53,7 @@ pub(super) fn confirm(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Shows the fencings that are remembered, or forgets them.
+/// Prints or clears the fencing history.
 pub(super) fn history(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--output-format"])?;
     let words: Vec<&str> = words.iter().map(String::as_str).collect();

@@ -31,7 +31,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Reads a target: `node1`, `%node1`, `node%node1`, `regexp%db.*`, `attrib%rack=r1`.
+/// Parses a target: `node1`, `%node1`, `node%node1`, `regexp%db.*` or `attrib%rack=r1`.
 fn target(text: &str) -> Cli<Target> {
     match text.split_once('%') {
         None => Ok(Target::Node(text.to_owned())),
@@ -67,7 +67,8 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
     context.change(|env| level::add(env, index, &target, &devices, id, force))
 }
 
-/// Reads `target TARGET` and `stonith DEVICE…`, in whatever order; none when it is not that.
+/// Parses `target TARGET` and `stonith DEVICE…` in any order. Returns `None` if the arguments start
+/// with anything else.
 fn selection(words: &[String]) -> Cli<Option<(Option<Target>, Vec<String>)>> {
     let groups = Sections::split(words, &["target", "stonith"]);
     if !groups.first.is_empty() {
@@ -134,7 +135,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Levels as `(heading, typed target, index, devices, id)`.
+/// Returns each level as `(heading, target in command-line syntax, index, devices, id)`.
 fn rows(levels: &Levels) -> Vec<(String, String, u64, &[String], &str)> {
     let nodes = levels.target_node.iter().map(|l| {
         let head = format!("Target (node): {}", l.target);
@@ -153,7 +154,7 @@ fn rows(levels: &Levels) -> Vec<(String, String, u64, &[String], &str)> {
     nodes.chain(patterns).chain(attributes).collect()
 }
 
-/// Shows levels, sorted by what they are for.
+/// Formats fencing levels, sorted by target.
 pub(crate) fn text(levels: &Levels) -> Vec<String> {
     let mut levels = levels.clone();
     levels.target_node.sort_by(|a, b| a.target.cmp(&b.target));
@@ -180,7 +181,7 @@ pub(crate) fn text(levels: &Levels) -> Vec<String> {
     lines
 }
 
-/// Writes the commands that build levels.
+/// Returns the commands that recreate the fencing levels.
 pub(crate) fn commands(levels: &Levels) -> Vec<String> {
     rows(levels)
         .into_iter()

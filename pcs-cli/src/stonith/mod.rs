@@ -11,7 +11,7 @@ use crate::resource;
 
 const AREA: &str = "stonith";
 
-/// What may follow `sbd`.
+/// The subcommands of `pcs stonith sbd`.
 const SBD_COMMANDS: [&str; 6] = ["config", "device", "disable", "enable", "status", "watchdog"];
 
 /// Runs `pcs stonith …`.

@@ -10,7 +10,7 @@ use super::{AREA, sbd_service};
 use crate::context::{Cli, Context, Failure, fail};
 use crate::{hosts, words};
 
-/// The times of a disk, in the order in which they are on it.
+/// The names of the timeouts in an SBD disk header.
 const TIMEOUTS: [&str; 4] =
     ["allocate-timeout", "loop-timeout", "msgwait-timeout", "watchdog-timeout"];
 
@@ -46,7 +46,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Makes disks ready; what was on them is lost.
+/// Initializes SBD disks, overwriting their contents.
 fn set_up(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--yes"])?;
     let (disks, options): (Vec<_>, Vec<_>) =
@@ -92,7 +92,7 @@ fn set_up(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Tells a node something.
+/// Writes a message to a node's slot on an SBD disk.
 fn send(context: &mut Context, disk: &str, node: &str, message: &str) -> Cli {
     let found: Option<Message> = message.parse().ok();
     let Some(found) = found else {
@@ -125,7 +125,7 @@ fn list_watchdogs(context: &mut Context) {
     }
 }
 
-/// Has a watchdog reset this host. Only that shows that it works.
+/// Tests a watchdog by letting it reset this host.
 fn test_watchdog(context: &mut Context, path: Option<&str>) -> Cli {
     context.supports(&["--force", "--yes"])?;
     let risk = "This operation is expected to force-reboot this system without following any shutdown \
@@ -149,7 +149,8 @@ fn test_watchdog(context: &mut Context, path: Option<&str>) -> Cli {
     fail(format!("Unable to initialize test of the watchdog: {why}"))
 }
 
-/// Asks a person at a terminal; a script has to say that it has thought about it.
+/// Warns about `risk` and prompts for confirmation. Without a terminal, `--yes` or `--force` is
+/// required.
 fn confirmed(context: &mut Context, risk: &str) -> Cli<bool> {
     let is_forced = context.has("--yes") || context.force();
     if !is_forced && !std::io::stdin().is_terminal() {

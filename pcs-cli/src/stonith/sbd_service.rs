@@ -19,12 +19,12 @@ use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use crate::words;
 
-/// What is shown for a host that does not answer.
+/// The placeholder for a value that could not be read.
 const UNKNOWN: &str = "<unknown>";
 
 const RESTART_NEEDED: &str = "Cluster restart is required in order to apply these changes.";
 
-/// Reads `watchdog=PATH[@NODE]`, `device=PATH[@NODE]` and settings.
+/// Parses `watchdog=PATH[@NODE]`, `device=PATH[@NODE]` and SBD options.
 fn wish(all: &[String]) -> Cli<SbdWish> {
     let mut wish = SbdWish::default();
     let mut options = Vec::new();
@@ -53,7 +53,7 @@ fn peers(context: &Context) -> Cli<Vec<RemoteHost>> {
     hosts::peers(&hosts::known_hosts()?, &hosts::node_names(&conf))
 }
 
-/// Has every node guarded from the next start of the cluster on.
+/// Enables SBD on all nodes. The change takes effect when the cluster next starts.
 pub(super) fn enable(context: &mut Context, all: &[String]) -> Cli {
     context.supports(&[
         "--force",
@@ -95,7 +95,7 @@ pub(super) fn enable(context: &mut Context, all: &[String]) -> Cli {
     Ok(())
 }
 
-/// Wants every host to have what its daemon needs.
+/// Checks that every host meets the requirements for running SBD.
 fn check(
     context: &Context,
     peers: &[RemoteHost],
@@ -148,7 +148,10 @@ fn read(text: &str) -> Option<SbdState> {
     serde_json::from_str(text).ok()
 }
 
-/// Without disks a node relies on quorum alone, which two halves must not lose at once.
+/// Enables `auto_tie_breaker` if the cluster has an even number of nodes and no quorum device.
+///
+/// Diskless SBD resets every node that loses quorum, so an even split would otherwise reset all
+/// nodes.
 fn break_ties(context: &mut Context, peers: &[RemoteHost]) -> Cli {
     let mut document = document(context)?;
     let view = config::view(&document);
@@ -166,7 +169,7 @@ fn break_ties(context: &mut Context, peers: &[RemoteHost]) -> Cli {
     send(context, peers, &mut document)
 }
 
-/// Asks hosts for something of which only a failure is told.
+/// Sends a request to all hosts, and prints only failures, as warnings.
 fn ask_quietly(context: &Context, peers: &[RemoteHost], request: Request) -> Cli {
     let arrived = |name: &str, answer: Result<Answer, Trouble>| {
         if let Err(trouble) = answer {
@@ -177,7 +180,7 @@ fn ask_quietly(context: &Context, peers: &[RemoteHost], request: Request) -> Cli
     hosts::run(ask_all(peers, request, |_| Fields::new(), limit, arrived))
 }
 
-/// Has no node guarded from the next start of the cluster on.
+/// Disables SBD on all nodes. The change takes effect when the cluster next starts.
 pub(super) fn disable(context: &mut Context, all: &[String]) -> Cli {
     context.supports(&["--request-timeout", "--skip-offline"])?;
     if !all.is_empty() {
@@ -191,8 +194,8 @@ pub(super) fn disable(context: &mut Context, all: &[String]) -> Cli {
     Ok(())
 }
 
-/// Returns the settings of a node that is to be added: those of this host, with a watchdog and disks of
-/// its own. None: the cluster is not guarded by sbd.
+/// Returns the SBD settings for a new node: this host's settings, with the given watchdog and
+/// disks. Returns `None` if the cluster does not use SBD.
 pub(crate) fn of_newcomer(
     context: &mut Context,
     newcomer: &[RemoteHost],
@@ -237,27 +240,28 @@ pub(crate) fn of_newcomer(
     *wish.watchdogs.place(None) = watchdog;
     *wish.disks.place(None) = disks;
     wish.options = own.into_iter().filter(|(name, _)| is_common(name)).collect();
-    // what holds on this host was good enough for the others
+    // Force the options, because the existing nodes already use them.
     let made = context.with_reports(|reports| settings(&wish, &names, true, reports))?;
     let by_name = made.iter().map(|host| (host.node.clone(), host.clone())).collect();
     check(context, newcomer, &by_name, !context.has("--no-watchdog-validation"))?;
     Ok(made.into_iter().next())
 }
 
-/// Has a new node guarded like the others.
+/// Saves the SBD settings on a new node and enables SBD there.
 pub(crate) fn guard(context: &Context, newcomer: &[RemoteHost], settings: &HostSettings) -> Cli {
     let config = |_: &RemoteHost| vec![("config", settings.text.clone())];
     tell_each(context, newcomer, Request::SetSbdConfig, config, "SBD config saved")?;
     tell_each(context, newcomer, Request::SbdEnable, |_| Fields::new(), "sbd enabled")
 }
 
-/// Tells whether the daemon starts with the cluster on this host, or may do so.
+/// Returns `true` if SBD is enabled on this host, or if its state cannot be determined.
 pub(crate) fn is_enabled_here() -> bool {
     let answer = hosts::local(Request::CheckSbd, Fields::new(), hosts::LOCAL_TIMEOUT);
     answer.ok().and_then(|text| read(&text)).is_none_or(|state| state.sbd.enabled)
 }
 
-/// Asks all nodes; those that do not answer are told as warnings, and have no text.
+/// Sends a request to all nodes and returns the responses by node name. A failed request yields
+/// `None` and a warning.
 fn gather(
     context: &Context,
     peers: &[RemoteHost],
@@ -277,7 +281,7 @@ fn gather(
     Ok(found)
 }
 
-/// Shows what the daemons do, and what is on the disks of this host.
+/// Prints the state of SBD on each node, and the messages on this host's SBD disks.
 pub(super) fn status(context: &mut Context, all: &[String]) -> Cli {
     context.supports(&["--full", "--request-timeout"])?;
     if !all.is_empty() {
@@ -333,7 +337,7 @@ fn show(
     }
 }
 
-/// Shows the settings of the daemons.
+/// Prints the SBD configuration of all nodes.
 pub(super) fn show_config(context: &mut Context, all: &[String]) -> Cli {
     context.supports(&["--request-timeout"])?;
     if !all.is_empty() {

@@ -1,8 +1,9 @@
-//! Usage of the areas that are about the document and what runs: resource, constraint, status, …
+//! The usage table of the commands that work on the CIB, such as `resource`, `constraint` and
+//! `status`.
 
 use crate::usage::Row;
 
-/// A row a command, as in [`crate::usage`].
+/// One row per command, in the format described in [`crate::usage`].
 #[rustfmt::skip]
 pub(crate) const COMMANDS: &[Row] = &[
     ("resource", "status", "[<id>] [node=<node>] [--hide-inactive] [--output-format=json|text]", "Show the state of resources"),

@@ -1,9 +1,9 @@
-//! What the help of a single command tells beside its usage: what is good to know, and lines to copy.
+//! Notes and examples for the help of individual commands.
 
-/// `(area, command, what is good to know, examples)`.
+/// `(area, command, notes, examples)`.
 type Row = (&'static str, &'static str, &'static str, &'static [&'static str]);
 
-/// The commands of a working day.
+/// The notes and examples for the most common commands.
 pub(crate) const ROWS: &[Row] = &[
     (
         "cluster",
@@ -154,14 +154,14 @@ pub(crate) const ROWS: &[Row] = &[
     ),
 ];
 
-/// Tells about a command; nothing where its usage says all.
+/// Returns the notes and examples for a command, or an empty string if it has none.
 pub(crate) fn of(area: &str, command: &str) -> String {
     let Some((_, _, text, examples)) = ROWS.iter().find(|row| row.0 == area && row.1 == command)
     else {
         return String::new();
     };
     let examples: String = examples.iter().map(|line| format!("    {line}\n")).collect();
-    // a line for each sentence
+    // Put each sentence on its own line.
     format!("\n{}\n\nExamples:\n{examples}", text.replace(". ", ".\n"))
 }
 
@@ -177,7 +177,8 @@ mod tests {
                 "{area} {command}"
             );
             for line in *examples {
-                // the words of some commands have a resource between them
+                // Compare only the first word, because some commands take a resource between their
+                // keywords.
                 let words = command.split(' ').next().unwrap_or_default();
                 assert!(line.starts_with(&format!("pcs {area} {words}")), "{line}");
             }

@@ -1,8 +1,9 @@
-//! Usage of the areas that are about hosts and their files: cluster, host, pcsd, quorum, booth, …
+//! The usage table of the commands that work on hosts and their files, such as `cluster`, `host`
+//! and `quorum`.
 
 use crate::usage::Row;
 
-/// A row a command, as in [`crate::usage`].
+/// One row per command, in the format described in [`crate::usage`].
 #[rustfmt::skip]
 pub(crate) const COMMANDS: &[Row] = &[
     ("cluster", "setup", "<name> (<node> [addr=<address>]...)... [transport <type> ...] [totem ...] [quorum ...] [--enable] [--start [--wait[=<n>]]] [--no-keys-sync] [--no-cluster-uuid] [--force]", "Make a cluster of hosts that are authenticated"),

@@ -1,5 +1,6 @@
-//! Usage texts: what every command is called with, and what it does. One table makes the help of
-//! an area, of a command, and of all of pcs.
+//! Usage and help texts, all generated from one table of commands.
+//!
+//! An *area* is a top-level command such as `resource` or `cluster`.
 
 pub(crate) mod document;
 pub(crate) mod examples;
@@ -11,7 +12,7 @@ use pcs::options::nearest;
 /// `(area, command, arguments, description)`.
 pub(crate) type Row = (&'static str, &'static str, &'static str, &'static str);
 
-/// What each area is about, in the order people meet them.
+/// The top-level commands and their descriptions, in the order of the help.
 pub(crate) const AREAS: [(&str, &str); 25] = [
     ("cluster", "Set up, start and stop the cluster and its nodes"),
     ("resource", "Manage resources"),
@@ -40,12 +41,12 @@ pub(crate) const AREAS: [(&str, &str); 25] = [
     ("help", "Show this, or the usage of an area or a command"),
 ];
 
-/// Every command, in the order in which an area's help has them.
+/// Returns all commands in the order of the help.
 pub(crate) fn commands() -> impl Iterator<Item = &'static Row> {
     document::COMMANDS.iter().chain(hosts::COMMANDS)
 }
 
-/// Options every command takes.
+/// The options that every command accepts.
 pub(crate) const GLOBAL: [(&str, &str); 10] = [
     ("-f", "Work on a file instead of the running cluster"),
     ("--corosync_conf", "Work on a corosync.conf instead of the cluster's own"),
@@ -59,7 +60,8 @@ pub(crate) const GLOBAL: [(&str, &str); 10] = [
     ("--version", "Print the version"),
 ];
 
-/// Areas whose commands are all described together, and how their usage begins.
+/// The top-level commands that use one `Usage:` heading for all their subcommands, with the
+/// arguments in that heading.
 const WHOLE: [(&str, &str); 11] = [
     ("alert", "<command>"),
     ("booth", "<command>"),
@@ -74,7 +76,7 @@ const WHOLE: [(&str, &str); 11] = [
     ("tag", "<command>"),
 ];
 
-/// Describes pcs as a whole, on one screen.
+/// Returns the top-level usage text.
 pub(crate) fn main() -> String {
     let mut text = "\nUsage: pcs [-f file] [-h] [commands]...\nControl and configure the cluster.\n\nOptions:\n    -h, --help         Show this and exit\n    -f file            Work on a file instead of the running cluster\n    --corosync_conf file  Work on a corosync.conf instead of the cluster's own\n    --force            Override what can be overridden\n    --version          Print the version\n    --fullhelp         Show the usage of every command\n\nCommands:\n".to_owned();
     for (area, about) in AREAS {
@@ -88,7 +90,7 @@ fn rows(area: &str, command: &str) -> String {
     let is_it = |row: &&Row| {
         row.0 == area && (command.is_empty() || row.1 == command || is_below(row, command))
     };
-    // what only names the commands of a group says nothing beside them
+    // Omit a group's summary row, because its subcommands are listed individually.
     let is_said_below = |row: &Row| {
         row.2.starts_with(|c: char| c.is_ascii_lowercase())
             && commands().any(|other| other.0 == area && is_below(other, row.1))
@@ -106,7 +108,8 @@ fn rows(area: &str, command: &str) -> String {
     described.into_iter().map(|(_, text)| text).collect()
 }
 
-/// Returns what a command is called with, and its place in the help of its area. `nth` counts rows of one name.
+/// Returns a command's sort position in the help and its synopsis. `nth` selects among rows with
+/// the same command name.
 fn synopsis(row: &Row, nth: usize) -> (usize, String) {
     let (area, name, arguments, _) = *row;
     let all = synopses::SYNOPSES.iter().enumerate();
@@ -128,7 +131,7 @@ fn synopsis(row: &Row, nth: usize) -> (usize, String) {
     (place, text)
 }
 
-/// Returns the options among arguments, each in its brackets.
+/// Returns the bracketed options, such as `[--force]`, in an argument list.
 fn options(arguments: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let (mut depth, mut start) = (0_usize, 0);
@@ -150,7 +153,7 @@ fn options(arguments: &str) -> Vec<&str> {
     found
 }
 
-/// Describes an area, or one command of it.
+/// Returns the usage of a top-level command, or of its subcommand `command`.
 pub(crate) fn of(area: &str, command: &str) -> String {
     if area.is_empty() || !AREAS.iter().any(|(name, _)| *name == area) {
         return main();
@@ -168,22 +171,24 @@ pub(crate) fn of(area: &str, command: &str) -> String {
     format!("\n{head}\n{text}")
 }
 
-/// Groups of commands that are described like one command.
+/// Command groups whose usage is formatted like that of a single command.
 const LIKE_ONE: [(&str, &str); 3] =
     [("cluster", "config"), ("cluster", "uidgid"), ("stonith", "level")];
 
-/// Describes what the words behind an area were about. Without words that is all of its commands;
-/// a word that is none of a group's commands has the group described.
+/// Returns the usage for an invalid command line. `words` are the arguments after the top-level
+/// command.
+///
+/// If `words` is empty, lists all subcommands. If a subcommand is unknown, lists its group.
 pub(crate) fn of_words(area: &str, command: &str, words: &[String]) -> String {
     let is_whole = WHOLE.iter().any(|(name, _)| *name == area);
     if is_whole {
-        // one heading for all, and below it the command that was meant, as far as it is known
+        // Show the usage of the longest prefix of `words` that is a known command.
         let known = (1..=words.len())
             .map(|count| words[..count].join(" "))
             .take_while(|command| !rows(area, command).is_empty())
             .last()
             .unwrap_or_default();
-        // 'config' may be left out, so it is said of its group
+        // `config` is the default subcommand, so show its whole group.
         let known = known.strip_suffix("config").map_or(&*known, str::trim_end);
         return of(area, if known.len() >= command.len() { known } else { command });
     }
@@ -201,18 +206,18 @@ pub(crate) fn of_words(area: &str, command: &str, words: &[String]) -> String {
     format!("\nUsage: pcs {area}{group}{head}\n{}", rows(area, command))
 }
 
-/// Says whether commands begin with this.
+/// Returns `true` if `command` has subcommands.
 fn is_group(area: &str, command: &str) -> bool {
     let inside = if command.is_empty() { String::new() } else { format!("{command} ") };
     commands().any(|row| row.0 == area && row.1.starts_with(&inside))
 }
 
-/// Says whether `pcs` has commands under this word.
+/// Returns `true` if `word` is a top-level command.
 pub(crate) fn is_area(word: &str) -> bool {
     AREAS.iter().any(|(name, _)| *name == word)
 }
 
-/// Returns the command that was probably meant by words that are none.
+/// Suggests a correction for a mistyped command.
 pub(crate) fn meant(words: &[String]) -> Option<String> {
     let (area, rest) = words.split_first()?;
     if !is_area(area) {
@@ -223,7 +228,7 @@ pub(crate) fn meant(words: &[String]) -> Option<String> {
     for word in rest {
         let is_command = |row: &Row| row.0 == area && row.1 == known.join(" ");
         if !known.is_empty() && commands().any(is_command) {
-            // from here on words are names
+            // The command is complete, so the remaining words are its arguments.
             return None;
         }
         let begun = commands().filter(|row| row.0 == area).filter_map(|row| {
@@ -240,7 +245,7 @@ pub(crate) fn meant(words: &[String]) -> Option<String> {
     None
 }
 
-/// Describes what help was asked for: an area, or a command of it.
+/// Returns the help for the command named by `words`.
 pub(crate) fn help(words: &[&str]) -> String {
     let Some((area, rest)) = words.split_first() else { return main() };
     let mut command = rest.to_vec();
@@ -248,7 +253,7 @@ pub(crate) fn help(words: &[&str]) -> String {
         command.pop();
     }
     if command.is_empty() && !rest.is_empty() {
-        // no such command: all of them are told, under the heading of a mistake
+        // The subcommand is unknown, so list all subcommands as for a usage error.
         return of(area, "");
     }
     if command.is_empty() {
@@ -258,7 +263,7 @@ pub(crate) fn help(words: &[&str]) -> String {
     format!("{}{}", of(area, &command), examples::of(area, &command))
 }
 
-/// Describes everything.
+/// Returns the usage of all commands.
 pub(crate) fn full() -> String {
     let mut text = main();
     for (area, _) in AREAS {

@@ -1,7 +1,9 @@
-//! How pcs writes what its commands are called with, line breaks included. Scripts compare how the usage of a wrong
-//! call begins, so it begins as theirs; options that only we have come behind.
+//! The command synopses of the original pcs, including line breaks.
+//!
+//! Scripts match the start of a usage message, so it must be identical. Options that only Systole
+//! has are appended.
 
-/// `(area, command, synopsis)`, in the order in which the help of an area has them.
+/// `(area, command, synopsis)`, in the order of the help.
 #[rustfmt::skip]
 pub(super) const SYNOPSES: &[(&str, &str, &str)] = &[
     ("constraint", "config", "[config] [--all] [--full] [--output-format text|cmd|json]"),

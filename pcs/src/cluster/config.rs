@@ -1,4 +1,4 @@
-//! Looking at and changing the options of a corosync.conf that is there.
+//! Reads and updates the options in an existing corosync.conf.
 
 use corosync_conf::{Document, Section};
 use serde::Serialize;
@@ -11,76 +11,65 @@ use super::setup::{last, link_group, set_all, set_two_node, transport_group};
 use super::setup_check;
 use crate::report::{Failed, Outcome, Report};
 
-/// What a corosync.conf says, in the words of commands; options in order of the alphabet.
+/// The contents of a corosync.conf. Options use their command-line names and are sorted
+/// alphabetically.
 #[derive(Clone, Debug, Serialize)]
 pub struct ConfigView {
-    /// Its name.
     pub cluster_name: String,
-    /// Its random number.
     pub cluster_uuid: Option<String>,
-    /// In capitals.
+    /// The transport name in upper case.
     pub transport: String,
-    /// Options of totem.
     pub totem_options: Map<String, Json>,
-    /// Options of the transport.
     pub transport_options: Map<String, Json>,
-    /// Options of compression.
     pub compression_options: Map<String, Json>,
-    /// Options of encryption.
     pub crypto_options: Map<String, Json>,
-    /// Its nodes, in the file's order.
+    /// The nodes, in file order.
     pub nodes: Vec<NodeView>,
-    /// Options of links, by number.
+    /// The options of each link, by link number.
     pub links_options: Map<String, Json>,
-    /// Options of quorum.
     pub quorum_options: Map<String, Json>,
-    /// The arbiter, if there is one.
     pub quorum_device: Option<DeviceView>,
 }
 
-/// A node.
+/// A node in corosync.conf.
 #[derive(Clone, Debug, Serialize)]
 pub struct NodeView {
-    /// Its name.
     pub name: String,
-    /// Its number.
     pub nodeid: String,
-    /// Its addresses.
     pub addrs: Vec<AddressView>,
 }
 
 /// An address of a node.
 #[derive(Clone, Debug, Serialize)]
 pub struct AddressView {
-    /// The address or name.
+    /// The IP address or host name.
     pub addr: String,
-    /// Of which link.
+    /// The link number.
     pub link: String,
     /// `IPv4`, `IPv6` or `FQDN`.
     #[serde(rename = "type")]
     pub kind: &'static str,
 }
 
-/// An arbiter.
+/// A quorum device.
 #[derive(Clone, Debug, Serialize)]
 pub struct DeviceView {
-    /// `net`.
+    /// The device model, such as `net`.
     pub model: String,
-    /// Options of the model.
+    /// The model-specific options.
     pub model_options: Map<String, Json>,
-    /// Options of every device.
+    /// The options common to all models.
     pub generic_options: Map<String, Json>,
-    /// How it tries the network out.
     pub heuristics_options: Map<String, Json>,
 }
 
-/// Returns the transport a file asks for.
+/// Returns the configured transport in lower case. The default is `knet`.
 pub fn transport(document: &Document) -> String {
     let named = document.section("totem").and_then(|totem| totem.get("transport"));
     named.unwrap_or("knet").to_ascii_lowercase()
 }
 
-/// Returns the nodes as `(name, addresses by link, number)`, in the file's order.
+/// Returns the nodes in file order.
 pub(super) fn nodes(document: &Document) -> Vec<NodeView> {
     let Some(list) = document.section("nodelist") else { return Vec::new() };
     list.sections("node")
@@ -106,7 +95,7 @@ pub(super) fn nodes(document: &Document) -> Vec<NodeView> {
         .collect()
 }
 
-/// Tells what a file says.
+/// Builds the `ConfigView` of a corosync.conf.
 pub fn view(document: &Document) -> ConfigView {
     let empty = Section::default();
     let totem = document.section("totem").unwrap_or(&empty);
@@ -158,7 +147,7 @@ fn options_of(section: &Section, group: Group) -> Map<String, Json> {
     let mut options: Map<String, Json> = section
         .settings()
         .filter_map(|setting| {
-            // the cluster reads keys in any case, too
+            // Keys are case-insensitive, as they are for the cluster daemons.
             let key = setting.key.to_ascii_lowercase();
             Some((group.name_of(&key)?.to_owned(), Json::from(setting.value.clone())))
         })
@@ -176,23 +165,16 @@ fn all_options(section: &Section) -> Map<String, Json> {
     options
 }
 
-/// What `pcs cluster config update` was asked for.
+/// The arguments of `pcs cluster config update`.
 #[derive(Clone, Debug, Default)]
 pub struct ConfigUpdate {
-    /// Options of the transport.
     pub transport: Pairs,
-    /// Options of compression.
     pub compression: Pairs,
-    /// Options of encryption.
     pub crypto: Pairs,
-    /// Options of totem.
     pub totem: Pairs,
 }
 
-/// Changes options; an empty value takes one away.
-///
-/// # Errors
-/// The reports say what is wrong.
+/// Validates and applies option changes. An empty value removes the option.
 pub fn update(
     document: &mut Document,
     change: &ConfigUpdate,
@@ -225,10 +207,7 @@ pub fn update(
     Ok(())
 }
 
-/// Changes options of quorum; an empty value takes one away.
-///
-/// # Errors
-/// The reports say what is wrong.
+/// Validates and applies changes to quorum options. An empty value removes the option.
 pub fn update_quorum(
     document: &mut Document,
     options: &Pairs,
@@ -259,10 +238,10 @@ pub fn update_quorum(
     Ok(())
 }
 
-/// Gives the cluster a new random number.
+/// Sets the cluster UUID.
 ///
 /// # Errors
-/// It has one, and `force` is not said.
+/// Returns an error if a UUID is already set and `force` is `false`.
 pub fn set_uuid(
     document: &mut Document,
     uuid: &str,
@@ -280,10 +259,7 @@ pub fn set_uuid(
     Ok(())
 }
 
-/// Gives the cluster another name.
-///
-/// # Errors
-/// The reports say what is wrong with it.
+/// Renames the cluster.
 pub fn rename(
     document: &mut Document,
     name: &str,

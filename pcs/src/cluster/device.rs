@@ -1,5 +1,5 @@
-//! The arbiter of corosync.conf (`quorum { device { … } }`): adding, changing and removing one, and
-//! what its options may be.
+//! Adds, updates, removes and validates the quorum device in corosync.conf
+//! (`quorum { device { … } }`).
 
 use corosync_conf::{Document, Section};
 
@@ -9,29 +9,29 @@ use super::setup::set_two_node;
 use crate::message::Message;
 use crate::report::{Failed, Outcome, Report};
 
-/// What a command says of an arbiter.
+/// The arguments of `pcs quorum device add` and `update`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DeviceRequest {
-    /// Which kind of arbiter; there is `net`. Not for an update.
+    /// The device model. Only `net` is known. Ignored by `update`.
     pub model: String,
-    /// Options of every kind.
+    /// The options common to all models.
     pub generic: Pairs,
-    /// Options of this kind.
+    /// The model-specific options.
     pub options: Pairs,
-    /// When a node may ask for a vote; none when nothing was said of it.
+    /// The heuristics options, or `None` if the `heuristics` keyword was not given.
     pub heuristics: Option<Pairs>,
-    /// Whether what can be overridden is to be.
+    /// `true` to turn forceable errors into warnings.
     pub force: bool,
 }
 
-/// What the value of an option must be.
+/// The allowed values of an option.
 #[derive(Clone, Copy, Debug)]
 enum Value {
     Positive,
     Range(u64, u64, &'static str),
     Choice(&'static [&'static str]),
     Host,
-    /// One of the nodes, or the end of the list one is taken from.
+    /// A node id, `lowest` or `highest`.
     Node,
 }
 
@@ -51,11 +51,11 @@ const NET: &[(&str, Value)] = &[
     ("keep_active_partition_tie_breaker", Value::Choice(&["off", "on"])),
 ];
 
-/// Options of quorum that an arbiter takes the place of.
+/// The quorum options that cannot be combined with a quorum device.
 pub(super) const NOT_BESIDE_A_DEVICE: [&str; 3] =
     ["auto_tie_breaker", "last_man_standing", "last_man_standing_window"];
 
-/// What a `net` arbiter does not work without.
+/// The required options of the `net` model.
 const REQUIRED: [&str; 2] = ["algorithm", "host"];
 
 const HEURISTICS: &[(&str, Value)] = &[
@@ -65,23 +65,23 @@ const HEURISTICS: &[(&str, Value)] = &[
     ("timeout", Value::Positive),
 ];
 
-/// How messages call the options of one kind of arbiter.
+/// The term for model-specific options in messages.
 const MODEL: &str = "quorum device model";
 
-/// Options of heuristics that begin so are commands to be run.
+/// The name prefix of heuristics options whose value is a command to run.
 const COMMAND: &str = "exec_";
 
 struct Check<'a> {
-    /// Ids of the nodes a tie may be broken for.
+    /// The node ids that are valid for `tie_breaker`.
     nodes: Vec<String>,
-    /// An update may take options away by an empty value.
+    /// `true` for an update, in which an empty value removes the option.
     may_unset: bool,
     force: bool,
     reports: &'a mut Vec<Report>,
 }
 
 impl Check<'_> {
-    /// Reports names that are not known, and such as corosync.conf cannot hold.
+    /// Reports unknown option names, and names with characters that corosync.conf does not allow.
     fn names(&mut self, pairs: &Pairs, known: &[(&str, Value)], kind: &str) {
         let names = unknown(pairs, known);
         if names.is_empty() {
@@ -96,7 +96,7 @@ impl Check<'_> {
         self.unwritable(&odd, &kind);
     }
 
-    /// Reports names that corosync.conf cannot hold.
+    /// Reports names with characters that corosync.conf does not allow.
     fn unwritable(&mut self, names: &[String], kind: &str) {
         let names = unwritable_names(names.iter());
         if !names.is_empty() {
@@ -219,13 +219,13 @@ fn node_ids(document: &Document) -> Vec<String> {
         .collect()
 }
 
-/// An arbiter that splits evenly has a vote; one that elects the last man standing has as many as
-/// corosync gives it.
+/// Sets `votes` to 1 for the `ffsplit` algorithm. For `lms`, removes `votes` so that corosync's
+/// default applies.
 fn set_votes(device: &mut Section, model: &str) {
     let algorithm =
         device.sections(model).next().and_then(|section| section.get("algorithm")).unwrap_or("");
     if model != "net" {
-        // nothing is known of its algorithms
+        // The algorithms of other models are unknown, so leave `votes` unchanged.
     } else if algorithm == "ffsplit" {
         device.set("votes", "1");
     } else {
@@ -233,7 +233,7 @@ fn set_votes(device: &mut Section, model: &str) {
     }
 }
 
-/// Warns of heuristics that ask nothing, although they are on.
+/// Warns if heuristics are enabled but have no command.
 fn warn_without_commands(heuristics: &Section, reports: &mut Vec<Report>) {
     let on = matches!(heuristics.get("mode"), Some("on" | "sync"));
     if on && !heuristics.settings().any(|setting| setting.key.starts_with(COMMAND)) {
@@ -241,10 +241,10 @@ fn warn_without_commands(heuristics: &Section, reports: &mut Vec<Report>) {
     }
 }
 
-/// Adds an arbiter.
+/// Adds a quorum device.
 ///
 /// # Errors
-/// There is one, or the reports say what is wrong.
+/// Returns an error if a device already exists or an option is invalid.
 pub fn add(document: &mut Document, request: &DeviceRequest, reports: &mut Vec<Report>) -> Outcome {
     if document.section_mut("quorum").sections("device").next().is_some() {
         return Err(Failed::because(ClusterMessage::QuorumDeviceExists.into()));
@@ -300,10 +300,10 @@ pub fn add(document: &mut Document, request: &DeviceRequest, reports: &mut Vec<R
     Ok(())
 }
 
-/// Changes options of the arbiter; an empty value takes one away.
+/// Updates the options of the quorum device. An empty value removes the option.
 ///
 /// # Errors
-/// There is none, or the reports say what is wrong.
+/// Returns an error if there is no device or an option is invalid.
 pub fn update(
     document: &mut Document,
     request: &DeviceRequest,
@@ -348,10 +348,10 @@ pub fn update(
     Ok(())
 }
 
-/// Takes the arbiter's tests of the network away.
+/// Removes the heuristics of the quorum device.
 ///
 /// # Errors
-/// There is none.
+/// Returns an error if there is no quorum device.
 pub fn remove_heuristics(document: &mut Document) -> Outcome {
     let quorum = document.section_mut("quorum");
     let Some(device) = quorum.sections_mut("device").next() else {
@@ -361,10 +361,10 @@ pub fn remove_heuristics(document: &mut Document) -> Outcome {
     Ok(())
 }
 
-/// Takes the arbiter away.
+/// Removes the quorum device.
 ///
 /// # Errors
-/// There is none.
+/// Returns an error if there is no quorum device.
 pub fn remove(document: &mut Document) -> Outcome {
     let removed = document.section_mut("quorum").remove_sections("device", |_| true);
     if removed == 0 {

@@ -1,44 +1,46 @@
-//! The file of hosts this one has tokens for, in pcsd's published JSON form.
+//! The known-hosts file, which stores tokens for other hosts in the JSON format of the original
+//! pcsd.
 //!
-//! Ours carries one key more per host, `fingerprint`: the certificate that host showed when its
-//! token was given. Readers that do not know the key pass over it.
+//! Systole adds one key per host, `fingerprint`, which pins the certificate that the host presented
+//! during authentication. Other readers ignore this key.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// Where pcsd listens when nobody says otherwise.
+/// The default TCP port of pcsd.
 pub const DEFAULT_PORT: u16 = 2224;
 
-/// The version of the form, not of the content.
+/// The version of the file format.
 const FORMAT_VERSION: u32 = 1;
 
-/// All hosts known; the higher data version wins when two hosts disagree.
+/// The contents of the known-hosts file. If two hosts have different files, the higher
+/// `data_version` wins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownHosts {
     format_version: u32,
-    /// Grows by one with each change.
+    /// A counter that is incremented on every change.
     pub data_version: u64,
-    /// By the name people use for the host.
+    /// The hosts by name.
     pub known_hosts: BTreeMap<String, KnownHost>,
 }
 
-/// How to reach one host and how to prove oneself to it.
+/// The addresses and credentials for one host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownHost {
-    /// Where its pcsd listens, tried in order.
+    /// The addresses of the host's pcsd, in the order in which they are tried.
     pub dest_list: Vec<Destination>,
-    /// What it gave us at `pcs host auth`.
+    /// The token that the host issued during `pcs host auth`.
     pub token: String,
-    /// SHA-256 of its certificate in hex; `None` in files written by others.
+    /// The hex SHA-256 of the host's certificate. `None` in files written by the original pcs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fingerprint: Option<String>,
 }
 
-/// One address of a pcsd.
+/// The address and port of a pcsd.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Destination {
-    /// A name or an address.
+    /// A host name or IP address.
     pub addr: String,
     /// The TCP port.
     #[serde(default = "default_port")]
@@ -49,13 +51,13 @@ fn default_port() -> u16 {
     DEFAULT_PORT
 }
 
-/// Why a text is no known-hosts file.
+/// An error from parsing a known-hosts file.
 #[derive(Debug, thiserror::Error)]
 pub enum KnownHostsError {
-    /// No JSON, or not of this form.
+    /// The text is not JSON or has the wrong structure.
     #[error("not a known-hosts file")]
     Form(#[from] serde_json::Error),
-    /// Written by something newer.
+    /// The file has a newer format version.
     #[error("known-hosts is of format {0}, this program knows {FORMAT_VERSION}")]
     Newer(u32),
 }
@@ -67,15 +69,15 @@ impl Default for KnownHosts {
 }
 
 impl KnownHosts {
-    /// Returns the first address of a host; none when the host is not known.
+    /// Returns the first address of a host, or `None` if the host is unknown.
     pub fn address(&self, host: &str) -> Option<&str> {
         self.known_hosts.get(host)?.dest_list.first().map(|first| &*first.addr)
     }
 
-    /// Reads the file's text; an empty text is an empty list.
+    /// Parses a known-hosts file. Blank text yields an empty list.
     ///
     /// # Errors
-    /// The text is not of this form.
+    /// Returns an error if the text is malformed or has a newer format version.
     pub fn parse(text: &str) -> Result<Self, KnownHostsError> {
         if text.trim().is_empty() {
             return Ok(Self::default());
@@ -87,14 +89,15 @@ impl KnownHosts {
         Ok(hosts)
     }
 
-    /// Returns the file's text.
+    /// Serializes the list as JSON.
     pub fn to_text(&self) -> String {
         let mut text = serde_json::to_string_pretty(self).unwrap_or_default();
         text.push('\n');
         text
     }
 
-    /// Adds or replaces hosts and takes others away, as one change.
+    /// Removes the hosts in `remove`, then adds or replaces those in `add`. Increments
+    /// `data_version` if anything changed.
     pub fn change(&mut self, add: BTreeMap<String, KnownHost>, remove: &[String]) {
         let before = self.known_hosts.clone();
         self.known_hosts.retain(|name, _| !remove.contains(name));

@@ -1,4 +1,4 @@
-//! Nodes and links that come and go in a corosync.conf that is there.
+//! Adds, changes and removes nodes and links in an existing corosync.conf.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use super::options::{Pairs, any_error, error};
 use super::setup::{NewNode, interface, link_group, links_max, node_section, set_two_node};
 use crate::report::{Failed, Outcome, Report};
 
-/// Returns the numbers of the links that any node has an address on.
+/// Returns the numbers of all links on which at least one node has an address.
 fn links(document: &Document) -> BTreeSet<usize> {
     let addresses = nodes(document).into_iter().flat_map(|node| node.addrs);
     addresses.filter_map(|address| address.link.parse().ok()).collect()
@@ -20,7 +20,7 @@ fn done(reports: &[Report]) -> Outcome {
     if any_error(reports) { Err(Failed::Reported) } else { Ok(()) }
 }
 
-/// Reports an address that a node has already.
+/// Reports an error if a node already uses `address`.
 fn check_address(document: &Document, address: &str, reports: &mut Vec<Report>) {
     for node in nodes(document) {
         if node.addrs.iter().any(|known| known.addr == address) {
@@ -30,10 +30,7 @@ fn check_address(document: &Document, address: &str, reports: &mut Vec<Report>) 
     }
 }
 
-/// Adds a node; it gets the lowest number that is free.
-///
-/// # Errors
-/// The reports say what is wrong.
+/// Adds a node with the lowest free node id.
 pub fn add_node(document: &mut Document, node: &NewNode, reports: &mut Vec<Report>) -> Outcome {
     let known = nodes(document);
     super::setup_check::node_count(known.len() + 1, reports);
@@ -60,7 +57,7 @@ pub fn add_node(document: &mut Document, node: &NewNode, reports: &mut Vec<Repor
     let taken: BTreeSet<u32> = known.iter().filter_map(|node| node.nodeid.parse().ok()).collect();
     let id = (1..).find(|id| !taken.contains(id)).unwrap_or(u32::MAX);
     let mut section = node_section(&NewNode { name: node.name.clone(), addresses: Vec::new() }, id);
-    // Links need not be numbered without gaps.
+    // Link numbers may have gaps.
     let mut placed = corosync_conf::Section::new("node");
     for (link, address) in links(document).into_iter().zip(&node.addresses) {
         placed.set(&format!("ring{link}_addr"), &**address);
@@ -71,10 +68,7 @@ pub fn add_node(document: &mut Document, node: &NewNode, reports: &mut Vec<Repor
     Ok(())
 }
 
-/// Takes nodes away.
-///
-/// # Errors
-/// The reports say what is wrong.
+/// Removes nodes.
 pub fn remove_nodes(
     document: &mut Document,
     names: &[String],
@@ -102,10 +96,7 @@ pub fn remove_nodes(
     Ok(())
 }
 
-/// Gives a node another name.
-///
-/// # Errors
-/// The reports say what is wrong.
+/// Renames a node.
 pub fn rename_node(
     document: &mut Document,
     old: &str,
@@ -129,10 +120,7 @@ pub fn rename_node(
     Ok(())
 }
 
-/// Adds a link; every node needs an address on it.
-///
-/// # Errors
-/// The reports say what is wrong.
+/// Adds a link. `addresses` must contain an address for every node.
 pub fn add_link(
     document: &mut Document,
     addresses: &BTreeMap<String, String>,
@@ -182,7 +170,7 @@ pub fn add_link(
         let name = node.get("name").map_or(first, str::to_owned);
         if let Some(address) = addresses.get(&name) {
             let mut section = corosync_conf::Section::new("node");
-            // Addresses stand together, in front of the name.
+            // Insert the address after the node's other addresses, which precede its name.
             section.set(&format!("ring{number}_addr"), &**address);
             let at = node.items.iter().rposition(|item| {
                 matches!(item, corosync_conf::Item::Setting(setting)
@@ -199,10 +187,7 @@ pub fn add_link(
     Ok(())
 }
 
-/// Changes addresses and options of a link; an empty value takes an option away.
-///
-/// # Errors
-/// The reports say what is wrong.
+/// Updates the addresses and options of a link. An empty value removes the option.
 pub fn update_link(
     document: &mut Document,
     link: &str,
@@ -262,10 +247,7 @@ pub fn update_link(
     Ok(())
 }
 
-/// Takes links away; at least one must be left.
-///
-/// # Errors
-/// The reports say what is wrong.
+/// Removes links. At least one link must remain.
 pub fn remove_links(
     document: &mut Document,
     numbers: &[String],
@@ -330,7 +312,7 @@ mod tests {
         assert!(!three.quorum.two_node && three.nodes.len() == 3);
         remove_nodes(&mut document, &["a".into()], &mut Vec::new()).unwrap();
         assert!(conf(&document).quorum.two_node);
-        // The number that became free is given again.
+        // The freed node id is reused.
         add_node(&mut document, &node("d", &["10.0.0.4"]), &mut Vec::new()).unwrap();
         assert_eq!(conf(&document).node_by_name("d").unwrap().id, model::NodeId(1));
     }

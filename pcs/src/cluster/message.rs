@@ -1,4 +1,4 @@
-//! What commands about clusters as a whole say.
+//! Error and warning messages of the cluster setup and membership commands.
 
 use serde::Serialize;
 

@@ -1,6 +1,7 @@
-//! Clusters as a whole: who knows whom, how hosts are asked, what corosync.conf is to say.
+//! Cluster-level logic: known hosts, the pcsd protocol, and the generation and editing of
+//! corosync.conf.
 //!
-//! Pure: `pcs-cli` asks and tells people, `pcsd` acts on its host.
+//! This module performs no I/O. `pcs-cli` interacts with the user, and `pcsd` changes the host.
 
 pub mod config;
 pub mod device;

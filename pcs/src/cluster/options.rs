@@ -1,5 +1,5 @@
-//! Options of corosync.conf as commands take them: which there are, what values they take, and
-//! what they are called in the file.
+//! The corosync.conf options that commands accept, with their valid values and their keys in the
+//! file.
 
 use corosync_conf::ShortToken;
 
@@ -7,45 +7,46 @@ use super::ClusterMessage;
 use crate::message::Message;
 use crate::report::{Report, Severity};
 
-/// `name=value` in the order it was given; an empty value takes the option away.
+/// Option names and values in command-line order. An empty value removes the option.
 pub type Pairs = Vec<(String, String)>;
 
-/// What a value must look like.
+/// The allowed values of an option.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Value {
     /// One of these words.
     OneOf(&'static [&'static str]),
-    /// 0 or a positive number.
+    /// A non-negative integer.
     Natural,
-    /// A token in milliseconds: a number like `Natural`, which must not be too short.
+    /// A token timeout in milliseconds, which must not be too short.
     Token,
-    /// A positive number.
+    /// A positive integer.
     Positive,
-    /// A number between these, with the words that say so.
+    /// An integer in an inclusive range, with the range's description for error messages.
     Range(u64, u64, &'static str),
-    /// `0` or `1`, written as nothing and `yes`.
+    /// `0` or `1`. In the file, `0` is omitted and `1` is written as `yes`.
     Broadcast,
     /// An IPv4 or IPv6 address.
     Address,
-    /// Anything but nothing, with the words that say what.
+    /// Any non-empty text, with a description for error messages.
     Text(&'static str),
 }
 
-/// A group of options that stand in one place.
+/// A group of options that belong to the same section of corosync.conf.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Group {
-    /// What messages call it.
+    /// The name of the group in messages.
     pub(super) kind: &'static str,
-    /// What the file puts in front of a name, and the names it does not put it in front of.
+    /// The prefix that turns an option name into its key in the file, unless the name is in
+    /// `unprefixed`.
     prefix: &'static str,
     unprefixed: &'static [&'static str],
-    /// Names in order of the alphabet, with their values.
+    /// The option names in alphabetical order, with their allowed values.
     pub(super) options: &'static [(&'static str, Value)],
 }
 
 const IP_VERSION: Value = Value::OneOf(&["ipv4", "ipv4-6", "ipv6", "ipv6-4"]);
 const FLAG: Value = Value::OneOf(&["0", "1"]);
-/// Milliseconds; corosync takes no fewer.
+/// A ping interval or timeout in milliseconds. corosync requires at least 200.
 const PING: Value = Value::Range(200, u32::MAX as u64, "an integer greater than or equal to 200");
 const PORT: Value = Value::Range(1, 65535, "a port number (1..65535)");
 
@@ -157,18 +158,18 @@ pub(super) const QUORUM: Group = Group {
 };
 
 impl Group {
-    /// Returns the name of an option in the file.
+    /// Returns the corosync.conf key of an option.
     pub(super) fn key(&self, name: &str) -> String {
         let prefix = if self.unprefixed.contains(&name) { "" } else { self.prefix };
         format!("{prefix}{name}")
     }
 
-    /// Returns the name of an option from its name in the file.
+    /// Returns the option name for a corosync.conf key.
     pub(super) fn name_of(&self, key: &str) -> Option<&'static str> {
         self.options.iter().map(|(name, _)| *name).find(|name| self.key(name) == key)
     }
 
-    /// Returns the value as the file has it; none when the file is to have none.
+    /// Converts a value to its form in corosync.conf. Returns `None` if the option must be omitted.
     pub(super) fn written(&self, name: &str, value: &str) -> Option<String> {
         match (self.value_of(name), value) {
             (_, "") | (Some(Value::Broadcast), "0") => None,
@@ -177,7 +178,7 @@ impl Group {
         }
     }
 
-    /// Says whether a value works but is not to be used any more.
+    /// Returns `true` if the value is deprecated.
     fn is_old(&self, name: &str, value: &str) -> bool {
         self.kind == "link" && name == "transport" && value == "sctp"
     }
@@ -186,7 +187,8 @@ impl Group {
         self.options.iter().find(|(option, _)| *option == name).map(|(_, value)| *value)
     }
 
-    /// Reports what is wrong with options; an empty value is right where `may_unset`.
+    /// Validates options and adds any problems to `reports`. If `may_unset` is set, empty values
+    /// are valid.
     pub(super) fn check(&self, pairs: &Pairs, may_unset: bool, reports: &mut Vec<Report>) {
         let unknown: Vec<String> = pairs
             .iter()
@@ -279,23 +281,24 @@ impl Value {
     }
 }
 
-/// Says whether corosync.conf can hold a value: its own marks would end or begin something.
+/// Returns `true` if `value` has no braces or line breaks, which would break the syntax of
+/// corosync.conf.
 pub(super) fn writable(value: &str) -> bool {
     !value.contains(['{', '}', '\n', '\r'])
 }
 
-/// Returns those names that cannot stand in corosync.conf.
+/// Returns the names that contain characters not allowed in corosync.conf.
 pub(super) fn unwritable_names<'a>(names: impl Iterator<Item = &'a String>) -> Vec<String> {
     let good = |c: char| c.is_ascii_alphanumeric() || "/_-".contains(c);
     names.filter(|name| !name.chars().all(good)).cloned().collect()
 }
 
-/// Says whether a report stops the command.
+/// Returns `true` if any report is an error.
 pub(super) fn any_error(reports: &[Report]) -> bool {
     reports.iter().any(|report| report.severity == Severity::Error)
 }
 
-/// Makes an error of one of our messages.
+/// Creates an error report.
 pub(super) fn error(message: ClusterMessage) -> Report {
     Report::error(Message::Cluster(message))
 }

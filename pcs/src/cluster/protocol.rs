@@ -1,7 +1,7 @@
-//! What a pcsd is asked and answers: names, forms and answers of `POST /remote/NAME`.
+//! The pcsd protocol: the requests and responses of `POST /remote/NAME`.
 //!
-//! The paths and shapes are those that pcsd has published, as far as ours offers them; what only
-//! ours has is marked so.
+//! Paths and payloads are a subset of those of the original pcsd. Additions are marked "Systole
+//! extension".
 
 use std::collections::BTreeMap;
 
@@ -9,31 +9,31 @@ use serde::{Deserialize, Serialize};
 
 use super::known_hosts::KnownHost;
 
-/// The header's cookie that carries the token.
+/// The name of the cookie that carries the token.
 pub const TOKEN_COOKIE: &str = "token";
 
-/// The user who stands for the cluster; the owner of its password may do everything.
+/// The cluster's administrative user, who has all permissions.
 pub const SUPERUSER: &str = "hacluster";
 
-/// The group whose members may use the cluster.
+/// The group whose members may access the cluster.
 pub const USERS_GROUP: &str = "haclient";
 
 macro_rules! requests {
     ($($(#[$doc:meta])* $name:ident = $path:literal needs $right:ident;)*) => {
-        /// What a pcsd can be asked.
+        /// A type of request to pcsd.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Request { $($(#[$doc])* $name,)* }
 
         impl Request {
-            /// Every request there is.
+            /// All request types.
             pub const ALL: &[Self] = &[$(Self::$name),*];
 
-            /// Returns the last part of the path.
+            /// Returns the last component of the request's URL path.
             pub fn name(self) -> &'static str {
                 match self { $(Self::$name => $path,)* }
             }
 
-            /// Returns what the asking user must be allowed to do.
+            /// Returns the permission that the request requires.
             pub fn right(self) -> Right {
                 match self { $(Self::$name => Right::$right,)* }
             }
@@ -41,131 +41,137 @@ macro_rules! requests {
     };
 }
 
-/// What a user may do, each including those before it.
+/// A permission level. Each level includes the lower ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Right {
-    /// Nothing but to prove who they are.
+    /// Authentication only.
     None,
-    /// See the configuration and the state.
+    /// Permission to read the configuration and the status.
     Read,
-    /// Change the configuration, start and stop.
+    /// Permission to change the configuration, and to start and stop the cluster.
     Write,
-    /// Change permissions.
+    /// Permission to change permissions.
     Grant,
-    /// Everything, keys and files of the cluster included.
+    /// All permissions, including access to the cluster's keys and files.
     Full,
 }
 
 requests! {
-    /// A user and a password for a token.
+    /// Exchanges a user name and password for a token.
     Auth = "auth" needs None;
-    /// Is my token good?
+    /// Checks that the token is valid.
     CheckAuth = "check_auth" needs None;
-    /// Can this host become a member?
+    /// Checks whether the host can join a cluster.
     CheckHost = "check_host" needs Read;
-    /// Services and their state on this host.
+    /// Returns the state of the host's services.
     Status = "status" needs Read;
-    /// Start the cluster's daemons; answered when they are up.
+    /// Starts the cluster daemons, and responds once they are running.
     ClusterStart = "cluster_start" needs Write;
-    /// Leave the cluster and end its daemons.
+    /// Leaves the cluster and stops the cluster daemons.
     ClusterStop = "cluster_stop" needs Write;
-    /// Start the cluster with the host.
+    /// Enables starting the cluster at boot.
     ClusterEnable = "cluster_enable" needs Write;
-    /// Do not start the cluster with the host.
+    /// Disables starting the cluster at boot.
     ClusterDisable = "cluster_disable" needs Write;
-    /// Stop, and remove all of the cluster's files.
+    /// Stops the cluster daemons and removes all cluster files.
     ClusterDestroy = "cluster_destroy" needs Full;
-    /// Has this node joined?
+    /// Returns whether the node has joined the cluster.
     PacemakerNodeStatus = "pacemaker_node_status" needs Read;
-    /// corosync.conf as it is here.
+    /// Returns the host's corosync.conf.
     GetCorosyncConf = "get_corosync_conf" needs Read;
-    /// A new corosync.conf.
+    /// Replaces the host's corosync.conf.
     SetCorosyncConf = "set_corosync_conf" needs Full;
-    /// Tell the running membership that corosync.conf has changed, with `all` on every host.
+    /// Makes the running cluster reload corosync.conf. With the field `all`, every host reloads it.
     ReloadCorosyncConf = "reload_corosync_conf" needs Write;
-    /// Files of the cluster, as base64.
+    /// Writes cluster files, which are sent as base64.
     PutFile = "put_file" needs Full;
-    /// Remove files of the cluster.
+    /// Removes cluster files.
     RemoveFile = "remove_file" needs Full;
-    /// Hosts to know and to forget.
+    /// Adds and removes known hosts.
     KnownHostsChange = "known_hosts_change" needs Full;
-    /// Votes and quorum.
+    /// Returns the votes and the quorum state.
     GetQuorumInfo = "get_quorum_info" needs Read;
-    /// Names of nodes to take out of the document.
+    /// Removes nodes from the CIB.
     RemoveNodesFromCib = "remove_nodes_from_cib" needs Write;
-    /// A certificate and its key in PEM; new connections are shown it (`ssl_cert`, `ssl_key`).
+    /// Replaces the TLS certificate and key for new connections. The fields `ssl_cert` and
+    /// `ssl_key` contain PEM.
     SetCerts = "set_certs" needs Full;
-    /// A configuration of booth and its key, by name.
+    /// Returns the named booth configuration and its key.
     GetBoothConfig = "booth_get_config" needs Full;
-    /// A configuration of booth and its key, to be written.
+    /// Writes a booth configuration and its key.
     SetBoothConfig = "booth_set_config" needs Full;
-    /// The sbd daemon, a watchdog and shared disks of the host (`watchdog`, `device_list`).
+    /// Returns the state of the sbd daemon, and of the devices in the fields `watchdog` and
+    /// `device_list`.
     CheckSbd = "check_sbd" needs Read;
-    /// The settings of the sbd daemon.
+    /// Returns the configuration of the sbd daemon.
     GetSbdConfig = "get_sbd_config" needs Read;
-    /// New settings of the sbd daemon (`config`).
+    /// Replaces the configuration of the sbd daemon with the field `config`.
     SetSbdConfig = "set_sbd_config" needs Write;
-    /// Start the sbd daemon with the cluster.
+    /// Enables starting the sbd daemon with the cluster.
     SbdEnable = "sbd_enable" needs Write;
-    /// Do not start the sbd daemon with the cluster.
+    /// Disables starting the sbd daemon with the cluster.
     SbdDisable = "sbd_disable" needs Write;
-    /// Count no node as off because of its watchdog.
+    /// Sets `stonith-watchdog-timeout` to 0, which disables watchdog fencing.
     ZeroWatchdogTimeout = "set_stonith_watchdog_timeout_to_zero" needs Write;
-    /// Derive the time of self-fencing from the watchdogs.
+    /// Unsets `stonith-watchdog-timeout`, so that it is derived from the watchdog timeouts.
     RemoveWatchdogTimeout = "remove_stonith_watchdog_timeout" needs Write;
-    /// What `pcs status` prints there.
+    /// Returns the output of `pcs status` on the host.
     ClusterStatus = "cluster_status_plaintext" needs Read;
-    /// What `pcs cluster report` gathers there, as base64 (ours).
+    /// Returns the host's data for `pcs cluster report`, as base64. Systole extension.
     Report = "report" needs Full;
-    /// What the scheduler decided from last before `until`, in seconds since 1970 (ours).
+    /// Returns the last scheduler input saved up to the Unix time in the field `until`. Systole
+    /// extension.
     SchedulerInput = "scheduler_input" needs Full;
-    /// How the recurring operations of a resource go there: a list of [`status::durations::Repetition`] (`resource`; ours).
+    /// Returns a [`status::durations::Repetition`] for each recurring operation of the resource in
+    /// the field `resource`. Systole extension.
     Repetitions = "repetitions" needs Read;
-    /// The clock, free space and agents of the host (`agents`; ours).
+    /// Returns the host's time, its free disk space, and the agents from the field `agents` that
+    /// are missing. Systole extension.
     HostFacts = "host_facts" needs Read;
-    /// Give the host access to disks that a fence device is to cut it off from ([`DisksToOpen`]; ours).
+    /// Unfences the host on the disks in a [`DisksToOpen`]. Systole extension.
     OpenDisks = "open_disks" needs Write;
-    /// Take a token that was given out elsewhere; on the local socket and by root only.
+    /// Registers an externally generated token. Allowed only for root on the local socket.
     AcceptToken = "accept_token" needs Full;
-    /// Take back tokens this host has given out; on the local socket and by root only (ours).
+    /// Revokes tokens that this host has issued. Allowed only for root on the local socket. Systole
+    /// extension.
     DropTokens = "drop_tokens" needs Full;
-    /// Set the password of `hacluster`; on the local socket and by root only (ours).
+    /// Sets the password of `hacluster`. Allowed only for root on the local socket. Systole
+    /// extension.
     SetPassword = "set_password" needs Full;
 }
 
 impl Request {
-    /// Finds a request by the last part of its path.
+    /// Finds a request by the last component of its URL path.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|request| request.name() == name)
     }
 }
 
-/// The answer to [`Request::CheckHost`].
+/// The response to [`Request::CheckHost`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HostState {
-    /// The services a member must have.
+    /// The state of each service that a cluster node needs.
     pub services: BTreeMap<String, ServiceState>,
-    /// There is a corosync.conf or a document here already.
+    /// `true` if the host already has a corosync.conf or a CIB.
     pub cluster_configuration_exists: bool,
 }
 
-/// The answer to [`Request::Status`].
+/// The response to [`Request::Status`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HostStatus {
-    /// What [`Request::CheckHost`] answers.
+    /// The fields shared with the response to [`Request::CheckHost`].
     #[serde(flatten)]
     pub host: HostState,
-    /// What runs on the host.
     pub node: Running,
 }
 
-/// The daemons of a cluster that run on a host.
+/// The cluster daemons that are running on a host.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Running {
-    /// The membership.
+    /// `true` if the membership layer is running.
     pub corosync: bool,
-    /// The controller.
+    /// `true` if the controller is running.
     pub pacemaker: bool,
 }
 
@@ -177,128 +183,125 @@ impl From<HostState> for HostStatus {
     }
 }
 
-/// The answer to [`Request::HostFacts`].
+/// The response to [`Request::HostFacts`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HostFacts {
-    /// Its clock, in milliseconds since 1970.
+    /// The host's time, in milliseconds since the Unix epoch.
     pub time_ms: i64,
-    /// How much is free of the file systems that the cluster writes to.
+    /// The free space of each file system that the cluster writes to.
     pub free_percent: BTreeMap<String, u8>,
-    /// Those of the agents asked for that it does not have.
+    /// The requested agents that are not installed.
     pub missing_agents: Vec<String>,
-    /// Its sbd daemon, if that runs.
+    /// The state of the sbd daemon, if it is running.
     #[serde(default)]
     pub sbd: Option<super::sbd_settings::SbdFacts>,
 }
 
-/// The answer to [`Request::SchedulerInput`], where there is such an input.
+/// A saved scheduler input, returned by [`Request::SchedulerInput`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedInput {
-    /// When the scheduler was asked, in seconds since 1970.
+    /// The time of the scheduler run, in seconds since the Unix epoch.
     pub time: i64,
-    /// The name of the file that has it.
+    /// The name of the input file.
     pub file: String,
-    /// The document.
+    /// The CIB as XML.
     pub text: String,
 }
 
-/// One service of a host.
+/// The state of a service on a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceState {
-    /// It can be started.
     pub installed: bool,
-    /// It starts with the host.
+    /// `true` if the service starts at boot.
     pub enabled: bool,
-    /// It runs.
     pub running: bool,
-    /// Its version.
     #[serde(default)]
     pub version: Option<String>,
-    /// What it does or why it does not run, in its own words (ours).
+    /// The service's own status message, such as the reason why it is not running. Systole
+    /// extension.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
 }
 
-/// The answer to [`Request::PacemakerNodeStatus`].
+/// The response to [`Request::PacemakerNodeStatus`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinState {
-    /// The node is a full member.
+    /// `true` if the node is a full member.
     pub online: bool,
-    /// The node is about to become one.
+    /// `true` if the node is still joining.
     pub pending: bool,
-    /// What it waits for (ours).
+    /// The condition that the node is waiting for. Systole extension.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting_for: Option<String>,
 }
 
-/// The answer to [`Request::ReloadCorosyncConf`] and [`Request::RemoveNodesFromCib`] for clients that are not ours;
-/// ours get a text.
+/// The response to [`Request::ReloadCorosyncConf`] and [`Request::RemoveNodesFromCib`] for the
+/// original pcs. Systole clients get plain text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// How it went.
     pub code: OutcomeCode,
-    /// Why it failed.
+    /// The error message, if the request failed.
     pub message: String,
 }
 
-/// How something went.
+/// The result code of an `Outcome`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OutcomeCode {
-    /// The membership has read the file.
+    /// corosync.conf was reloaded.
     Reloaded,
-    /// There is no membership that could.
+    /// The cluster is not running on the host.
     NotRunning,
-    /// The nodes are out of the document.
+    /// The nodes were removed from the CIB.
     Success,
-    /// Nothing was done.
+    /// The request failed, and nothing was changed.
     Failed,
 }
 
-/// The answer to [`Request::GetQuorumInfo`] for our own clients; others get the text of
+/// The response to [`Request::GetQuorumInfo`] for Systole clients. Other clients get the output of
 /// `corosync-quorumtool`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuorumState {
-    /// The asked node's partition may act.
+    /// `true` if the responding node's partition has quorum.
     pub quorate: bool,
-    /// The votes that quorum needs.
+    /// The number of votes required for quorum.
     pub quorum: u32,
-    /// The name of the asked node.
+    /// The name of the responding node.
     #[serde(default)]
     pub local: Option<String>,
-    /// The names of the members and the votes of each.
+    /// The votes of each member, by node name.
     pub members: BTreeMap<String, u32>,
-    /// The cluster is a pair with `auto_tie_breaker`, and the asked node keeps quorum if the other one leaves in
-    /// order. An older node does not, and omits this field.
+    /// `true` if, in a two-node cluster with `auto_tie_breaker`, the responding node keeps quorum
+    /// when the other node shuts down cleanly. Older versions lack this feature and omit the field.
     #[serde(default)]
     pub takes_tie_breaker: bool,
 }
 
-/// The files of a cluster that travel.
+/// A kind of cluster file that pcsd can write and remove.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum FileKind {
-    /// corosync.conf.
     #[serde(rename = "corosync_conf")]
     CorosyncConf,
-    /// The key of the cluster's traffic.
+    /// The key that protects cluster traffic.
     #[serde(rename = "corosync_authkey")]
     CorosyncAuthkey,
-    /// The key of remote nodes.
+    /// The key for connections to remote nodes.
     #[serde(rename = "pcmk_remote_authkey")]
     PacemakerAuthkey,
-    /// pcsd's permissions.
+    /// The permission settings of pcsd.
     #[serde(rename = "pcsd_settings")]
     PcsdSettings,
-    /// The other site of a disaster recovery.
+    /// The disaster-recovery configuration.
     #[serde(rename = "pcs_disaster_recovery_conf")]
     DisasterRecovery,
-    /// A value that is kept out of the document; `name` says of what: `RESOURCE/PARAMETER` (ours).
+    /// A secret parameter value, stored outside the CIB. The request's `name` is
+    /// `RESOURCE/PARAMETER`. Systole extension.
     #[serde(rename = "resource_secret")]
     Secret,
 }
 
 impl FileKind {
-    /// Returns what people call the file.
+    /// Returns the name of the file for messages.
     pub fn label(self) -> &'static str {
         match self {
             Self::CorosyncConf => "corosync.conf",
@@ -311,77 +314,76 @@ impl FileKind {
     }
 }
 
-/// One file of [`Request::PutFile`] or [`Request::RemoveFile`], under any name in a JSON object
-/// in the form's field `data_json`.
+/// One file in a [`Request::PutFile`] or [`Request::RemoveFile`]. The field `data_json` is a JSON
+/// object with these as values, under arbitrary keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileRequest {
-    /// Which file.
     #[serde(rename = "type")]
     pub kind: FileKind,
-    /// Which of those of its kind, where there are several (ours).
+    /// The file's name, for kinds that have several files. Systole extension.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// Its content as base64; empty when it is to be removed.
+    /// The contents as base64. Empty for a removal.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub data: String,
-    /// Write it although another is there.
+    /// `true` to overwrite an existing file with different contents.
     #[serde(default)]
     pub rewrite_existing: bool,
-    /// With corosync.conf: the cluster is new, its members may begin a log (ours).
+    /// `true` if this corosync.conf creates a new cluster, whose members may start a new replicated
+    /// log. Systole extension.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub birth: bool,
-    /// With `birth`: the document the cluster begins with, for one that is restored (ours).
+    /// The initial CIB of a restored cluster. Used only with `birth`. Systole extension.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub document: String,
 }
 
 impl FileRequest {
-    /// Asks about a file of this kind, and for nothing yet.
+    /// Creates an empty request for a file of this kind.
     pub fn of(kind: FileKind) -> Self {
         let (name, data, document) = (String::new(), String::new(), String::new());
         Self { kind, name, data, rewrite_existing: false, birth: false, document }
     }
 }
 
-/// What became of the files, under the names they were sent with.
+/// The response to `PutFile` and `RemoveFile`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FilesAnswer {
-    /// By name.
+    /// The result for each file, under the key used in the request.
     pub files: BTreeMap<String, FileOutcome>,
 }
 
-/// What became of one file.
+/// The result of writing or removing one file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileOutcome {
-    /// The kind of outcome.
     pub code: FileCode,
-    /// Why, when it failed.
+    /// The error message, if the request failed.
     #[serde(default)]
     pub message: String,
 }
 
-/// The kinds of outcome of a file request.
+/// The result code of a file request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FileCode {
-    /// Was not there, is there.
+    /// The file was created.
     Written,
-    /// Another was there and was replaced.
+    /// An existing file was overwritten.
     Rewritten,
-    /// The same was there.
+    /// The file already had the same contents.
     SameContent,
-    /// Another was there and was kept.
+    /// A file with different contents exists and was not overwritten.
     Conflict,
-    /// Was there, is gone.
+    /// The file was deleted.
     Deleted,
-    /// Was not there.
+    /// The file to delete did not exist.
     NotFound,
-    /// Failed.
+    /// The operation failed.
     Unexpected,
 }
 
 impl FileCode {
-    /// Says whether the host is now as it was asked to be.
+    /// Returns `true` if the file is now in the requested state.
     pub fn is_good(self) -> bool {
         match self {
             Self::Written
@@ -394,28 +396,29 @@ impl FileCode {
     }
 }
 
-/// The field `data_json` of [`Request::OpenDisks`]: the fence device, with those disks only.
+/// The field `data_json` of [`Request::OpenDisks`]: a fence device whose parameters list only the
+/// new disks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DisksToOpen {
-    /// The resource's id.
+    /// The resource id of the fence device.
     pub device: String,
     /// The agent's name, one of [`crate::stonith::disks::AGENTS`].
     pub agent: String,
     /// The device's parameters.
     pub parameters: BTreeMap<String, String>,
-    /// How the cluster calls the host.
+    /// The node name of the host.
     pub node: String,
 }
 
-/// The field `data_json` of [`Request::SetBoothConfig`] and the answer to
-/// [`Request::GetBoothConfig`], whose field `name` says which.
+/// The field `data_json` of [`Request::SetBoothConfig`], and the response to
+/// [`Request::GetBoothConfig`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BoothFiles {
-    /// The name of the configuration, `booth` unless somebody wants another.
+    /// The name of the booth instance. The default is `booth`.
     pub name: String,
-    /// The text of `NAME.conf`; empty when it is not there.
+    /// The contents of `NAME.conf`. Empty if the file does not exist.
     pub config: String,
-    /// The key as base64; empty for none.
+    /// The key as base64. Empty if there is no key.
     #[serde(default)]
     pub key: String,
 }
@@ -423,28 +426,25 @@ pub struct BoothFiles {
 /// The field `data_json` of [`Request::KnownHostsChange`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownHostsChange {
-    /// Hosts to know, by name.
+    /// The hosts to add or replace, by name.
     #[serde(default)]
     pub known_hosts_add: BTreeMap<String, KnownHost>,
-    /// Names to forget.
+    /// The names of the hosts to remove.
     #[serde(default, deserialize_with = "names")]
     pub known_hosts_remove: Vec<String>,
 }
 
-/// The field `data_json` of [`Request::RemoveNodesFromCib`]: a list, or an object with one, as pcs sends it.
+/// The field `data_json` of [`Request::RemoveNodesFromCib`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum NodesToRemove {
-    /// Names.
+    /// A plain list of node names.
     List(Vec<String>),
-    /// Names by the name of the field.
-    Object {
-        /// Names.
-        node_list: Vec<String>,
-    },
+    /// The format of the original pcs: an object that contains the list.
+    Object { node_list: Vec<String> },
 }
 
-/// Reads names from a list or, as pcs sends them, from the keys of an object.
+/// Deserializes names from a list, or from the keys of an object as the original pcs sends them.
 fn names<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]

@@ -1,4 +1,4 @@
-//! `pcs cluster setup`: from names, addresses and options to a corosync.conf.
+//! Generates corosync.conf for `pcs cluster setup`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,54 +11,46 @@ use super::options::{
 use super::setup_check;
 use crate::report::{Failed, Outcome, Report};
 
-/// Where corosync's own packages let it log; the tools read it from here.
+/// The log file of the standard corosync packages. Tools expect the log at this path.
 const LOG_FILE: &str = "/var/log/corosync/corosync.log";
 
-/// The links a node may have.
+/// Returns the maximum number of links for a transport.
 pub(super) fn links_max(transport: &str) -> usize {
     if transport == "knet" { 8 } else { 1 }
 }
 
-/// A node as it was named.
+/// A node as given on the command line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NewNode {
-    /// Its name.
     pub name: String,
-    /// Its addresses, one for each link, in the order of the links.
+    /// One address per link, in link order.
     pub addresses: Vec<String>,
 }
 
-/// Everything that was asked for.
+/// The arguments of `pcs cluster setup`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Setup {
     /// The cluster's name.
     pub name: String,
-    /// Its nodes; all with addresses.
+    /// The nodes, each with its addresses filled in.
     pub nodes: Vec<NewNode>,
-    /// `knet`, `udp` or `udpu`; none was named: `knet`.
+    /// `knet`, `udp` or `udpu`. `None` means `knet`.
     pub transport: Option<String>,
-    /// Options of the transport.
     pub transport_options: Pairs,
-    /// Options of each link.
+    /// The options of each link.
     pub links: Vec<Pairs>,
-    /// Options of compression.
     pub compression: Pairs,
-    /// Options of encryption.
     pub crypto: Pairs,
-    /// Options of totem.
     pub totem: Pairs,
-    /// Options of quorum.
     pub quorum: Pairs,
-    /// Those of the addresses that are names this host cannot resolve: members could not either.
+    /// The node addresses that this host cannot resolve. The cluster nodes are assumed to fail on
+    /// them too.
     pub unresolvable: BTreeSet<String>,
-    /// A random number by which clusters of one name are told apart.
+    /// The UUID that distinguishes clusters with the same name.
     pub uuid: Option<String>,
 }
 
-/// Makes the file, or says what is wrong with what was asked for.
-///
-/// # Errors
-/// Something that cannot be overridden, or is not: the reports say what.
+/// Validates `setup` and generates the corosync.conf.
 pub fn corosync_conf(setup: &Setup, force: bool, reports: &mut Vec<Report>) -> Outcome<Document> {
     let transport = setup.transport.as_deref().unwrap_or("knet");
     setup_check::all(setup, transport, force, reports);
@@ -76,12 +68,13 @@ pub(super) fn link_group(transport: &str) -> Group {
     if transport == "knet" { KNET_LINK } else { UDP_LINK }
 }
 
-/// Returns the value that counts.
+/// Returns the last value given for `name`.
 pub(super) fn last<'a>(pairs: &'a Pairs, name: &str) -> Option<&'a str> {
     pairs.iter().rev().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
 }
 
-/// Gives each set of link options its link: the one it names, else the lowest that is left.
+/// Assigns a link number to each set of link options: its `linknumber`, or else the lowest unused
+/// number.
 fn numbered(links: &[Pairs]) -> Vec<(usize, &Pairs)> {
     let named = |link: &Pairs| last(link, "linknumber").and_then(|number| number.parse().ok());
     let mut taken: BTreeSet<usize> = links.iter().filter_map(named).collect();
@@ -105,7 +98,7 @@ fn write(setup: &Setup, transport: &str) -> Document {
     totem.set("version", "2");
     totem.set("cluster_name", &*setup.name);
     totem.set("transport", transport);
-    // in the order of pcs: scripts compare the file
+    // Use the same order as the original pcs, because scripts compare the file.
     set_all(totem, TOTEM, &setup.totem);
     set_all(totem, transport_group(transport), &setup.transport_options);
     set_all(totem, COMPRESSION, &setup.compression);
@@ -139,7 +132,7 @@ fn write(setup: &Setup, transport: &str) -> Document {
     document
 }
 
-/// Writes the options of one link, in the order of the alphabet.
+/// Builds the `interface` section of a link, with its options in alphabetical order.
 pub(super) fn interface(transport: &str, number: usize, link: &Pairs) -> Section {
     let group = link_group(transport);
     let mut settings: BTreeMap<String, String> = link
@@ -154,7 +147,7 @@ pub(super) fn interface(transport: &str, number: usize, link: &Pairs) -> Section
     section
 }
 
-/// Writes a node of the list.
+/// Builds a `node` section.
 pub(super) fn node_section(node: &NewNode, id: u32) -> Section {
     let mut section = Section::new("node");
     for (link, address) in node.addresses.iter().enumerate() {
@@ -165,7 +158,7 @@ pub(super) fn node_section(node: &NewNode, id: u32) -> Section {
     section
 }
 
-/// Sets options; an empty value takes one away.
+/// Sets options in a section. An empty value removes the option.
 pub(super) fn set_all(section: &mut Section, group: Group, pairs: &options::Pairs) {
     for (name, value) in pairs {
         let key = group.key(name);
@@ -178,7 +171,8 @@ pub(super) fn set_all(section: &mut Section, group: Group, pairs: &options::Pair
     }
 }
 
-/// Two nodes without a tie breaker or an arbiter follow the rule for two; others must not.
+/// Sets `two_node` if there are exactly two nodes, no tie breaker and no quorum device. Otherwise
+/// removes it.
 pub(super) fn set_two_node(document: &mut Document) {
     let nodes = document.section_mut("nodelist").sections("node").count();
     let quorum = document.section_mut("quorum");
@@ -187,7 +181,7 @@ pub(super) fn set_two_node(document: &mut Document) {
     if nodes != 2 || breaks_ties || has_device {
         quorum.remove("two_node");
     } else if quorum.get("two_node") != Some("1") {
-        // Where pcs has it: behind the provider.
+        // Like the original pcs, put `two_node` directly after `provider`.
         let mut rest: Vec<(String, String)> = Vec::new();
         for (name, _) in QUORUM.options {
             if let Some(value) = quorum.get(name) {

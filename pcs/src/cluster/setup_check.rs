@@ -1,4 +1,5 @@
-//! What `pcs cluster setup` is asked for, looked over: names, addresses, options; in the order pcs reports in.
+//! Validates the arguments of `pcs cluster setup`, and reports problems in the same order as the
+//! original pcs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -12,13 +13,13 @@ use crate::message::Message;
 use crate::report::Report;
 use crate::text::{plural, quoted};
 
-/// What GFS2 can store of a cluster's name.
+/// The maximum length of a cluster name that GFS2 supports.
 const GFS2_NAME_MAX: usize = 32;
 
-/// A longer name is not a cluster's.
+/// The maximum length of a cluster name.
 const NAME_MAX: usize = 256;
 
-/// Reports all that is wrong with what was asked for.
+/// Validates all arguments and adds any problems to `reports`.
 pub(super) fn all(setup: &Setup, transport: &str, force: bool, reports: &mut Vec<Report>) {
     name(&setup.name, force, reports);
     let known = matches!(transport, "knet" | "udp" | "udpu");
@@ -47,15 +48,15 @@ pub(super) fn all(setup: &Setup, transport: &str, force: bool, reports: &mut Vec
     window(&setup.quorum, last(&setup.quorum, "last_man_standing"), reports);
 }
 
-/// Reports more nodes than a cluster can have.
+/// Reports an error if there are more than `NODES_MAX` nodes.
 pub(super) fn node_count(given: usize, reports: &mut Vec<Report>) {
     if given > NODES_MAX {
         reports.push(error(ClusterMessage::TooManyNodes { given, most: NODES_MAX }));
     }
 }
 
-/// Reports a window of `last_man_standing` where that is off. What is neither on nor off is reported
-/// elsewhere, or taken away.
+/// Reports an error if `last_man_standing_window` is set while `last_man_standing` is off. Any
+/// value except `0` counts as on, because invalid values are reported elsewhere.
 pub(super) fn window(quorum: &Pairs, last_man_standing: Option<&str>, reports: &mut Vec<Report>) {
     let on = |value: Option<&str>| value.is_some_and(|value| value != "0");
     if on(last(quorum, "last_man_standing_window")) && !on(last_man_standing) {
@@ -63,7 +64,7 @@ pub(super) fn window(quorum: &Pairs, last_man_standing: Option<&str>, reports: &
     }
 }
 
-/// Reports a name that is none, that GFS2 could not take, or that corosync.conf cannot hold.
+/// Validates a cluster name, including its compatibility with GFS2.
 pub(super) fn name(name: &str, force: bool, reports: &mut Vec<Report>) {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_' || byte == b'-';
     if name.len() > GFS2_NAME_MAX || !name.bytes().all(plain) {
@@ -81,7 +82,7 @@ pub(super) fn name(name: &str, force: bool, reports: &mut Vec<Report>) {
     written("cluster name", name, reports);
 }
 
-/// Reports a name that is none, or that corosync.conf cannot hold.
+/// Reports a name that is empty or has characters that corosync.conf does not allow.
 fn written(what: &str, name: &str, reports: &mut Vec<Report>) {
     let what = what.to_owned();
     if name.is_empty() {
@@ -91,12 +92,10 @@ fn written(what: &str, name: &str, reports: &mut Vec<Report>) {
     }
 }
 
-/// A family of addresses as messages call it.
 const IPV4: &str = "IPv4";
-/// The other one.
 const IPV6: &str = "IPv6";
 
-/// Returns an address's family; none of a name.
+/// Returns the family of an IP address, or `None` for a host name.
 fn family(address: &str) -> Option<&'static str> {
     match address.parse() {
         Ok(IpAddr::V4(_)) => Some(IPV4),
@@ -105,18 +104,19 @@ fn family(address: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns the only family that the transport's options leave; none where both may be used.
+/// Returns the address family that the transport options require, or `None` if both are allowed.
 fn only_family(setup: &Setup, transport: &str) -> Option<&'static str> {
     match last(&setup.transport_options, "ip_version") {
         Some("ipv4") => Some(IPV4),
         Some("ipv6") => Some(IPV6),
         Some("ipv4-6" | "ipv6-4") => None,
-        // what corosync takes when nothing is said
+        // This is corosync's default.
         _ => (transport == "udp").then_some(IPV4),
     }
 }
 
-/// Reports names and addresses of nodes; how many there may be is known of a `known` transport.
+/// Validates node names and addresses. The address count is checked against the transport's limit
+/// only if the transport is `known`.
 fn nodes(setup: &Setup, transport: &str, known: bool, force: bool, reports: &mut Vec<Report>) {
     if setup.nodes.is_empty() {
         reports.push(error(ClusterMessage::NoNodes));
@@ -181,7 +181,7 @@ fn nodes(setup: &Setup, transport: &str, known: bool, force: bool, reports: &mut
     }
 }
 
-/// Reports nodes that have not as many addresses as the others.
+/// Reports an error if the nodes have different numbers of addresses.
 fn same_count(nodes: &[NewNode], reports: &mut Vec<Report>) {
     let mut by_count: Vec<(usize, Vec<&str>)> = Vec::new();
     for node in nodes.iter().filter(|node| !node.name.is_empty()) {
@@ -207,7 +207,7 @@ fn same_count(nodes: &[NewNode], reports: &mut Vec<Report>) {
     reports.push(error(ClusterMessage::AddressCountDiffers { groups }));
 }
 
-/// Reports options of links, and options for links that no node has an address on.
+/// Validates link options, and reports options for links that do not exist.
 fn links(setup: &Setup, transport: &str, reports: &mut Vec<Report>) {
     let count = setup.nodes.iter().map(|node| node.addresses.len()).max().unwrap_or_default();
     if transport == "knet" {
@@ -242,7 +242,7 @@ fn knet_links(links: &[Pairs], count: usize, reports: &mut Vec<Report>) {
                 reports.push(error(ClusterMessage::LinkDoesNotExist { link, existing }));
             }
         }
-        // the number of a link is judged behind its other options
+        // Report problems with `linknumber` after those with the other options.
         let mut options = link.clone();
         options.sort_by_key(|(name, _)| name == "linknumber");
         link_group("knet").check(&options, false, reports);
@@ -259,7 +259,7 @@ fn knet_links(links: &[Pairs], count: usize, reports: &mut Vec<Report>) {
     }
 }
 
-/// Reports options that only knet has.
+/// Reports compression and crypto options if the transport is not knet.
 pub(super) fn knet_only(
     transport: &str,
     compression: &Pairs,
@@ -277,7 +277,7 @@ pub(super) fn knet_only(
     }
 }
 
-/// Reports encryption without authentication.
+/// Reports an error if a cipher is enabled without a hash.
 pub(super) fn cipher(option: impl Fn(&str) -> Option<String>, reports: &mut Vec<Report>) {
     let on = |value: Option<String>| value.is_some_and(|value| value != "none");
     if on(option("cipher")) && !on(option("hash")) {

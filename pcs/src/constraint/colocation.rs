@@ -1,4 +1,4 @@
-//! Colocation constraints: resources with resources.
+//! Colocation constraints.
 
 use cib::Element;
 
@@ -13,16 +13,11 @@ use crate::report::{Failed, Outcome};
 /// One side of a colocation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Side {
-    /// The role, if one is named.
     pub role: Option<String>,
-    /// The resource.
     pub resource: String,
 }
 
-/// Adds a colocation.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Adds a colocation constraint.
 pub fn add(
     env: &mut Environment<'_>,
     who: &Side,
@@ -72,10 +67,7 @@ pub fn add(
     Ok(())
 }
 
-/// Refuses what is no role.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Returns an error if `role` is not a valid role name.
 pub fn check_role(role: &str) -> Outcome {
     if ROLES.contains(&role) {
         return Ok(());
@@ -118,10 +110,7 @@ fn check_duplicate(
     Err(Failed::Said)
 }
 
-/// Adds a colocation of sets.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Adds a colocation constraint with resource sets.
 pub fn add_sets(
     env: &mut Environment<'_>,
     sets: &[SetWords],
@@ -156,10 +145,10 @@ pub fn add_sets(
     Ok(())
 }
 
-/// Removes the colocations of two resources.
+/// Removes the colocation constraints between two resources.
 ///
 /// # Errors
-/// There is none.
+/// Returns an error if there is no such constraint.
 pub fn remove(env: &mut Environment<'_>, who: &str, with: &str) -> Outcome {
     let is_one = |c: &Element, who: &str, with: &str| {
         c.name() == "rsc_colocation" && c.get("rsc") == Some(who) && c.get("with-rsc") == Some(with)

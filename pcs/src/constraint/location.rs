@@ -1,4 +1,4 @@
-//! Location constraints: resources and nodes.
+//! Location constraints.
 
 use cib::Element;
 
@@ -11,12 +11,12 @@ use crate::options::{self, Wanted};
 use crate::report::{Failed, Outcome};
 use crate::rule::{self, Expression};
 
-/// What a location constraint is about.
+/// The resources that a location constraint applies to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Subject {
-    /// One resource.
+    /// A resource id.
     Resource(String),
-    /// All resources whose ids match.
+    /// A regular expression that matches resource ids.
     Pattern(String),
 }
 
@@ -49,7 +49,7 @@ impl Subject {
     }
 }
 
-/// Checks nodes; a file knows no nodes that are running, so there it is only said.
+/// Checks that the nodes exist. On a CIB file, only warns that the check is skipped.
 fn check_nodes(env: &mut Environment<'_>, nodes: &[&str], force: bool) -> Outcome {
     if !env.live {
         env.warn(Message::NodeValidationSkipped);
@@ -66,9 +66,6 @@ fn check_nodes(env: &mut Environment<'_>, nodes: &[&str], force: bool) -> Outcom
 }
 
 /// Makes a resource prefer or avoid nodes, each with a score.
-///
-/// # Errors
-/// The reports or the error say why.
 pub fn prefer(
     env: &mut Environment<'_>,
     subject: &Subject,
@@ -98,7 +95,7 @@ fn negated(score: &str) -> String {
     }
 }
 
-/// Puts a constraint in the place of those about the same resource and node, or of the same id.
+/// Adds a location constraint, replacing any that has the same id or the same resource and node.
 fn put(
     env: &mut Environment<'_>,
     id: &str,
@@ -125,10 +122,7 @@ fn put(
     constraints.push(constraint);
 }
 
-/// Adds a constraint with a given id.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Adds a location constraint with the given id.
 pub fn add(
     env: &mut Environment<'_>,
     id: &str,
@@ -166,24 +160,19 @@ pub fn add(
     Ok(())
 }
 
-/// Where the cluster may look whether a resource runs.
+/// The valid values of `resource-discovery`.
 const DISCOVERY: [&str; 3] = ["always", "exclusive", "never"];
 
-/// A location constraint with a rule.
+/// The options of a location constraint with a rule.
 #[derive(Clone, Debug, Default)]
 pub struct RuleOptions {
-    /// The constraint's id.
     pub constraint_id: Option<String>,
-    /// The rule's id.
     pub rule_id: Option<String>,
-    /// `role`, `score`, `score-attribute`, `resource-discovery`.
+    /// The options `role`, `score`, `score-attribute` and `resource-discovery`.
     pub options: Pairs,
 }
 
-/// Adds a constraint with a rule.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Adds a location constraint with a rule.
 pub fn add_with_rule(
     env: &mut Environment<'_>,
     subject: &Subject,
@@ -272,10 +261,7 @@ pub fn add_with_rule(
     Ok(())
 }
 
-/// Removes location constraints by their ids.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Removes location constraints by id.
 pub fn remove(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     let is_one = |c: &Element, id: &str| c.name() == "rsc_location" && c.id() == Some(id);
     let missing: Vec<String> =

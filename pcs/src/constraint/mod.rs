@@ -1,4 +1,4 @@
-//! Constraints: where resources run, with whom, in which order, by which ticket.
+//! Location, colocation, order and ticket constraints.
 
 pub mod colocation;
 pub mod location;
@@ -16,15 +16,16 @@ use crate::removal::Removal;
 use crate::report::{Failed, Outcome, Report};
 use crate::resource::{self, is_clone};
 
-/// Attributes of constraints that name a resource.
+/// The constraint attributes that refer to a resource.
 pub const NAMING: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
 
-/// Returns the constraints of a document.
+/// Returns all constraints in the CIB.
 pub fn all(cib: &Element) -> impl Iterator<Item = &Element> {
     cib.at(&["configuration", "constraints"]).into_iter().flat_map(Element::children)
 }
 
-/// Returns the clone or bundle that stands for a resource in constraints, if one does.
+/// Returns the clone or bundle that contains a resource. Constraints should refer to that parent
+/// instead of the resource.
 pub fn stand_in<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
     let mut found = None;
     let mut holder = resource::parent(cib, id);
@@ -37,10 +38,7 @@ pub fn stand_in<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
     found
 }
 
-/// Refuses options without a value where resources or nodes are constrained one by one.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Returns an error if any option has an empty value.
 pub fn check_not_empty(typed: &[(String, String)]) -> Outcome {
     match typed.iter().find(|(_, value)| value.is_empty()) {
         Some((name, _)) => Err(Failed::because(Message::OptionValueEmpty { name: name.clone() })),
@@ -48,10 +46,7 @@ pub fn check_not_empty(typed: &[(String, String)]) -> Outcome {
     }
 }
 
-/// Checks a resource for a constraint of two resources.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Checks that a resource exists and, unless `force` is set, is not inside a clone or bundle.
 pub fn check_resource(env: &Environment<'_>, id: &str, force: bool) -> Outcome {
     if resource::find(&env.cib, id).is_none() {
         let near = resource::near(&env.cib, id);
@@ -68,8 +63,8 @@ pub fn check_resource(env: &Environment<'_>, id: &str, force: bool) -> Outcome {
     }
 }
 
-/// Checks a resource for a constraint with a rule, of resource sets or of a ticket; says whether it is one. A tag is
-/// none.
+/// Checks a resource for a rule, set or ticket constraint. Returns `false` if `id` is not a
+/// resource, for example if it is a tag.
 pub(crate) fn check_in_set(env: &mut Environment<'_>, id: &str, force: bool) -> bool {
     if resource::find(&env.cib, id).is_none() {
         env.error(if ids::exists(&env.cib, id) {
@@ -92,7 +87,8 @@ pub(crate) fn check_in_set(env: &mut Environment<'_>, id: &str, force: bool) -> 
     true
 }
 
-/// Writes a role as it is today, whatever the case it was typed in: `Master` and `Slave` have other names now.
+/// Normalizes a role name. Also returns `true` if `text` is one of the deprecated names `Master`
+/// and `Slave`.
 pub fn role(text: &str) -> (String, bool) {
     match text {
         "Master" | "master" => ("Promoted".to_owned(), true),
@@ -104,12 +100,12 @@ pub fn role(text: &str) -> (String, bool) {
     }
 }
 
-/// Removes constraints and rules of constraints.
+/// Removes constraints and constraint rules.
 ///
 /// # Errors
-/// One of them is not there.
+/// Returns an error if an id does not exist.
 pub fn delete(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
-    // a rule in a rule or in a lifetime can't go alone
+    // Only top-level rules can be removed, not nested rules or lifetime rules.
     let known: Vec<&str> = all(&env.cib)
         .flat_map(|constraint| std::iter::once(constraint).chain(constraint.children_named("rule")))
         .filter_map(Element::id)
@@ -125,7 +121,7 @@ pub fn delete(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     Ok(())
 }
 
-/// Returns the ids of constraints that name a resource, or the clone of it, sorted.
+/// Returns the sorted ids of the constraints that refer to a resource or to its clone.
 pub fn references(cib: &Element, id: &str) -> Vec<String> {
     let clone = resource::find(cib, id)
         .filter(|element| element.name() == "primitive")
@@ -143,14 +139,15 @@ pub fn references(cib: &Element, id: &str) -> Vec<String> {
     ids
 }
 
-/// Says whether two resources are members of one group.
+/// Returns `true` if two resources are in the same group.
 fn in_one_group(cib: &Element, one: &str, other: &str) -> bool {
     let group =
         |id: &str| resource::parent(cib, id).filter(|p| p.name() == "group").and_then(Element::id);
     group(one).is_some() && group(one) == group(other)
 }
 
-/// Takes an id for a new constraint: the wanted one if it is free.
+/// Returns the id for a new constraint: `given` after validation, or else a free id based on
+/// `wanted`.
 fn new_id(env: &Environment<'_>, given: Option<&str>, wanted: &str) -> Outcome<String> {
     match given {
         None => Ok(ids::free(&env.cib, &ids::sanitize(wanted))),

@@ -1,4 +1,4 @@
-//! Order constraints: what happens before what.
+//! Order constraints.
 
 use cib::Element;
 
@@ -10,21 +10,20 @@ use crate::nvset::{self, Pairs};
 use crate::options::{self, Wanted};
 use crate::report::{Failed, Outcome, Report};
 
-/// One side of an order.
+/// One side of an order constraint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Side {
-    /// What happens.
+    /// The action. `None` means `start`.
     pub action: Option<String>,
-    /// With which resource.
     pub resource: String,
 }
 
 const KINDS: [&str; 3] = ["Mandatory", "Optional", "Serialize"];
 
-/// Checks what an order is about.
+/// Checks the two resources of an order constraint.
 ///
 /// # Errors
-/// There is no such resource, or the order is inside a group.
+/// Returns an error if a resource cannot be constrained or both are in the same group.
 pub fn check(env: &Environment<'_>, first: &Side, then: &Side, force: bool) -> Outcome {
     check_resource(env, &first.resource, force)?;
     check_resource(env, &then.resource, force)?;
@@ -34,10 +33,7 @@ pub fn check(env: &Environment<'_>, first: &Side, then: &Side, force: bool) -> O
     Ok(())
 }
 
-/// Adds an order.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Adds an order constraint.
 pub fn add(
     env: &mut Environment<'_>,
     first: &Side,
@@ -98,7 +94,7 @@ pub fn add(
         .with("then", then.resource.as_str())
         .with("first-action", first_action)
         .with("then-action", then_action);
-    // what happens with the two is said beside them
+    // The id and the actions have already been set above.
     let own = ["id", "first-action", "then-action"];
     for (name, value) in typed.iter().filter(|(name, _)| !own.contains(&name.as_str())) {
         constraint.set(name, written(name, value));
@@ -107,7 +103,7 @@ pub fn add(
     Ok(())
 }
 
-/// Writes a value as the schema wants it.
+/// Converts an option value to the form that the schema requires.
 fn written(name: &str, value: &str) -> String {
     if name == "symmetrical" { options::schema_boolean(value) } else { value.to_owned() }
 }
@@ -155,10 +151,7 @@ fn check_duplicate(
     Err(Failed::Said)
 }
 
-/// Adds an order of sets.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Adds an order constraint with resource sets.
 pub fn add_sets(
     env: &mut Environment<'_>,
     sets: &[SetWords],
@@ -205,10 +198,10 @@ pub fn add_sets(
     Ok(())
 }
 
-/// Removes resources from all orders, and from sets of any constraint.
+/// Removes resources from all order constraints, and from the resource sets of all constraints.
 ///
 /// # Errors
-/// None of them is in any.
+/// Returns an error if no constraint refers to any of the resources.
 pub fn remove(env: &mut Environment<'_>, resources: &[String]) -> Outcome {
     let mut found = false;
     for resource in resources {

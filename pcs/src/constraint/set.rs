@@ -9,12 +9,10 @@ use crate::message::Message;
 use crate::nvset::Pairs;
 use crate::options::{self, Wanted};
 
-/// One set as somebody typed it.
+/// A resource set as given on the command line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetWords {
-    /// The resources.
     pub resources: Vec<String>,
-    /// Options of the set.
     pub options: Pairs,
 }
 
@@ -23,10 +21,9 @@ const ACTIONS: [&str; 4] = ["demote", "promote", "start", "stop"];
 /// The roles a resource can have.
 pub const ROLES: [&str; 4] = ["Promoted", "Started", "Stopped", "Unpromoted"];
 
-/// Checks sets: their options, then their resources up to the first that is not there.
+/// Validates the options of the sets, then their resources. Stops at the first missing resource.
 pub(crate) fn check(env: &mut Environment<'_>, sets: &[SetWords], force: bool) {
     check_options(env, sets);
-    // resources are looked for once it is clear what is to be done with them
     if env.has_errors() {
         return;
     }
@@ -59,10 +56,10 @@ pub(crate) fn check_options(env: &mut Environment<'_>, sets: &[SetWords]) {
     }
 }
 
-/// How many resources give letters to an id.
+/// The number of resources whose names contribute to a generated id.
 const NAMED_MAX: usize = 3;
 
-/// Makes the beginning of an id out of the first resources: each gives its first and its last letter.
+/// Generates a constraint id from the first and last letter of each of the first few resources.
 pub(crate) fn id_of(kind: &str, sets: &[SetWords]) -> String {
     let short = |id: &String| {
         let first = id.chars().next();
@@ -74,7 +71,7 @@ pub(crate) fn id_of(kind: &str, sets: &[SetWords]) -> String {
     format!("{kind}_set_{letters}")
 }
 
-/// Puts sets into a constraint.
+/// Appends `resource_set` elements to a constraint.
 pub(crate) fn build(
     env: &Environment<'_>,
     constraint: &mut Element,
@@ -99,7 +96,7 @@ pub(crate) fn build(
     }
 }
 
-/// Reports constraints that say the same already.
+/// Reports existing constraints of this `kind` for which `same` returns `true`.
 pub(crate) fn check_duplicates(
     env: &mut Environment<'_>,
     kind: &str,
@@ -122,7 +119,7 @@ pub(crate) fn check_duplicates(
     env.forceable(Message::DuplicateConstraint { several: twins.len() > 1 }, force);
 }
 
-/// Says whether a constraint has exactly these sets.
+/// Returns `true` if a constraint has exactly these sets.
 pub(crate) fn same_sets(constraint: &Element, sets: &[SetWords]) -> bool {
     let theirs: Vec<Vec<&str>> = constraint
         .children_named("resource_set")
@@ -133,8 +130,8 @@ pub(crate) fn same_sets(constraint: &Element, sets: &[SetWords]) -> bool {
     !theirs.is_empty() && theirs == ours
 }
 
-/// Takes resources out of all sets; a set without resources and a constraint without sets go.
-/// Says whether any was there.
+/// Removes a resource from the sets of the constraints selected by `of`, and deletes sets and
+/// constraints that become empty. Returns `true` if the resource was found.
 pub(crate) fn remove_references(
     env: &mut Environment<'_>,
     resource: &str,

@@ -1,4 +1,4 @@
-//! Ticket constraints: what runs only where a ticket is.
+//! Ticket constraints.
 
 use cib::Element;
 
@@ -21,7 +21,7 @@ fn check_ticket(env: &mut Environment<'_>, ticket: &str) {
     }
 }
 
-/// Writes the policy as the configuration has it.
+/// Returns the options with the value of `loss-policy` in lower case.
 fn with_policy_in_small_letters(typed: &Pairs) -> Pairs {
     let written = |(name, value): &(String, String)| match name.as_str() {
         "loss-policy" => (name.clone(), value.to_lowercase()),
@@ -38,9 +38,6 @@ fn check_loss_policy(env: &mut Environment<'_>, typed: &Pairs) {
 }
 
 /// Makes a resource depend on a ticket.
-///
-/// # Errors
-/// The reports or the error say why.
 pub fn add(
     env: &mut Environment<'_>,
     ticket: &str,
@@ -84,9 +81,6 @@ pub fn add(
 }
 
 /// Makes sets of resources depend on a ticket.
-///
-/// # Errors
-/// The reports or the error say why.
 pub fn add_sets(
     env: &mut Environment<'_>,
     sets: &[SetWords],
@@ -127,10 +121,10 @@ pub fn add_sets(
     Ok(())
 }
 
-/// Makes a resource independent of a ticket.
+/// Removes a resource's dependency on a ticket.
 ///
 /// # Errors
-/// It was.
+/// Returns an error if there is no such constraint.
 pub fn remove(env: &mut Environment<'_>, ticket: &str, resource: &str) -> Outcome {
     let is_one = |c: &Element| {
         c.name() == "rsc_ticket"

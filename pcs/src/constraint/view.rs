@@ -1,5 +1,4 @@
-//! Constraints as they are shown: values for JSON, and their lines of text, which also stand in
-//! messages about duplicates.
+//! Serializable views of constraints, and their text format.
 
 use cib::Element;
 use model::calendar::Moment;
@@ -8,203 +7,153 @@ use serde::Serialize;
 use crate::options;
 use crate::rule::RuleView;
 
-/// All constraints by kind.
+/// All constraints, grouped by kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Constraints {
-    /// Resources and nodes.
     pub location: Vec<Location>,
-    /// Sets of resources and nodes.
     pub location_set: Vec<LocationSet>,
-    /// Resources with resources.
     pub colocation: Vec<Colocation>,
-    /// Sets with sets.
     pub colocation_set: Vec<ColocationSet>,
-    /// What before what.
     pub order: Vec<Order>,
-    /// Sets before sets.
     pub order_set: Vec<OrderSet>,
-    /// Tickets.
     pub ticket: Vec<Ticket>,
-    /// Tickets of sets.
     pub ticket_set: Vec<TicketSet>,
 }
 
-/// Where a resource runs.
+/// A location constraint for a resource or a resource pattern.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Location {
-    /// The resource.
     pub resource_id: Option<String>,
-    /// Or all whose ids match.
+    /// A regular expression for resource ids, used instead of `resource_id`.
     pub resource_pattern: Option<String>,
-    /// In which role.
     pub role: Option<String>,
-    /// The rest.
     pub attributes: LocationAttributes,
 }
 
-/// Where sets of resources run.
+/// A location constraint with resource sets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LocationSet {
-    /// The sets.
     pub resource_sets: Vec<SetView>,
-    /// The rest.
     pub attributes: LocationAttributes,
 }
 
-/// What location constraints have in common.
+/// The attributes common to all location constraints.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LocationAttributes {
-    /// The id.
     pub constraint_id: String,
-    /// The score.
     pub score: Option<String>,
-    /// The node.
     pub node: Option<String>,
-    /// When it holds, and with which score.
     pub rules: Vec<RuleView>,
-    /// When it holds, in old documents.
+    /// The rules of the legacy `lifetime` element.
     pub lifetime: Vec<RuleView>,
-    /// Whether the node is asked what runs there.
     pub resource_discovery: Option<String>,
 }
 
-/// Which resource runs with which.
+/// A colocation constraint between two resources.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Colocation {
-    /// The resource that follows.
+    /// The dependent resource.
     pub resource_id: String,
-    /// The resource it follows.
+    /// The primary resource, which the dependent resource follows.
     pub with_resource_id: String,
-    /// What makes nodes the same place.
+    /// The node attribute that must match. Nodes with the same value count as one location.
     pub node_attribute: Option<String>,
-    /// The role of the one.
     pub resource_role: Option<String>,
-    /// The role of the other.
     pub with_resource_role: Option<String>,
-    /// The instance of the one.
     pub resource_instance: Option<String>,
-    /// The instance of the other.
     pub with_resource_instance: Option<String>,
-    /// The rest.
     pub attributes: ColocationAttributes,
 }
 
-/// Which sets run with which.
+/// A colocation constraint with resource sets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ColocationSet {
-    /// The sets.
     pub resource_sets: Vec<SetView>,
-    /// The rest.
     pub attributes: ColocationAttributes,
 }
 
-/// What colocation constraints have in common.
+/// The attributes common to all colocation constraints.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ColocationAttributes {
-    /// The id.
     pub constraint_id: String,
-    /// The score.
     pub score: Option<String>,
-    /// Whether the follower counts in placement.
+    /// The `influence` option, which lets the dependent resource affect the placement of the
+    /// primary one.
     pub influence: Option<String>,
-    /// When it holds, in old documents.
+    /// The rules of the legacy `lifetime` element.
     pub lifetime: Vec<RuleView>,
 }
 
-/// What happens before what.
+/// An order constraint between two resources.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Order {
-    /// The resource that comes first.
     pub first_resource_id: String,
-    /// The resource that comes then.
     pub then_resource_id: String,
-    /// What happens with the first.
     pub first_action: Option<String>,
-    /// What happens then.
     pub then_action: Option<String>,
-    /// The instance of the first.
     pub first_resource_instance: Option<String>,
-    /// The instance of the other.
     pub then_resource_instance: Option<String>,
-    /// The rest.
     pub attributes: OrderAttributes,
 }
 
-/// Which sets come before which.
+/// An order constraint with resource sets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct OrderSet {
-    /// The sets.
     pub resource_sets: Vec<SetView>,
-    /// The rest.
     pub attributes: OrderAttributes,
 }
 
-/// What order constraints have in common.
+/// The attributes common to all order constraints.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct OrderAttributes {
-    /// The id.
     pub constraint_id: String,
-    /// Whether it holds the other way round for stops.
+    /// `true` if the reverse order applies to the opposite actions.
     pub symmetrical: Option<bool>,
-    /// Whether all instances count.
+    /// `true` if all instances of a cloned first resource must be active.
     pub require_all: Option<bool>,
-    /// The score, in old documents.
+    /// The legacy alternative to `kind`.
     pub score: Option<String>,
-    /// How strict it is.
+    /// `Mandatory`, `Optional` or `Serialize`.
     pub kind: Option<String>,
 }
 
-/// What needs a ticket.
+/// A ticket constraint for one resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Ticket {
-    /// The resource.
     pub resource_id: String,
-    /// In which role.
     pub role: Option<String>,
-    /// The rest.
     pub attributes: TicketAttributes,
 }
 
-/// Which sets need a ticket.
+/// A ticket constraint with resource sets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct TicketSet {
-    /// The sets.
     pub resource_sets: Vec<SetView>,
-    /// The rest.
     pub attributes: TicketAttributes,
 }
 
-/// What ticket constraints have in common.
+/// The attributes common to all ticket constraints.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct TicketAttributes {
-    /// The id.
     pub constraint_id: String,
-    /// The ticket.
     pub ticket: String,
-    /// What happens when it is lost.
+    /// The action to take if the ticket is revoked.
     pub loss_policy: Option<String>,
 }
 
-/// A set of resources.
+/// A resource set in a constraint.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct SetView {
-    /// The id.
     pub set_id: String,
-    /// Whether they come one after the other.
+    /// `true` if the constraint also applies between the members of the set, in their order.
     pub sequential: Option<bool>,
-    /// Whether all are needed.
+    /// `true` if all members must be active before the next set can start.
     pub require_all: Option<bool>,
-    /// How they are ordered.
     pub ordering: Option<String>,
-    /// What happens with them.
     pub action: Option<String>,
-    /// In which role.
     pub role: Option<String>,
-    /// The score.
     pub score: Option<String>,
-    /// How strict it is.
     pub kind: Option<String>,
-    /// The resources.
     pub resources_ids: Vec<String>,
 }
 
@@ -212,7 +161,7 @@ fn owned(element: &Element, key: &str) -> Option<String> {
     element.get(key).map(str::to_owned)
 }
 
-/// Reads a role under its name of today.
+/// Reads a role attribute, translating deprecated role names.
 fn role(element: &Element, key: &str) -> Option<String> {
     element.get(key).map(|role| super::role(role).0)
 }
@@ -250,12 +199,12 @@ fn sets(element: &Element) -> Vec<SetView> {
 }
 
 impl Constraints {
-    /// Reads the constraints of a document.
+    /// Reads all constraints in the CIB.
     pub fn of(cib: &Element) -> Self {
         Self::of_elements(super::all(cib))
     }
 
-    /// Reads constraints.
+    /// Reads the given constraint elements.
     pub fn of_elements<'a>(elements: impl Iterator<Item = &'a Element>) -> Self {
         let mut all = Self::default();
         for element in elements {
@@ -264,7 +213,7 @@ impl Constraints {
         all
     }
 
-    /// Notes which rules are in effect.
+    /// Evaluates whether each rule is in effect at `now`.
     pub fn evaluate(&mut self, now: Moment) {
         let locations = self.location.iter_mut().map(|c| &mut c.attributes);
         let of_locations = locations
@@ -279,7 +228,7 @@ impl Constraints {
         }
     }
 
-    /// Leaves out location constraints whose rules have all had their time.
+    /// Removes the location constraints whose rules have all expired.
     pub fn without_expired(&mut self) {
         let lasts = |attributes: &LocationAttributes| {
             attributes.rules.is_empty() || !attributes.rules.iter().all(RuleView::is_expired)
@@ -377,7 +326,8 @@ impl Constraints {
         }
     }
 
-    /// Returns the lines of whatever is here, with ids, without headings.
+    /// Formats the constraints with their ids and without headings. Location set constraints are
+    /// omitted.
     pub(crate) fn lines_of_any(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for c in &self.location {
@@ -432,7 +382,7 @@ fn joined(words: impl IntoIterator<Item = Option<String>>) -> String {
     words.into_iter().flatten().collect::<Vec<_>>().join(" ")
 }
 
-/// Returns a head with one line of words below it, if there are any.
+/// Returns `head`, followed by `words` on an indented line unless it is empty.
 fn head_and_words(head: String, words: &str) -> Vec<String> {
     let mut lines = vec![head];
     if !words.is_empty() {
@@ -441,7 +391,7 @@ fn head_and_words(head: String, words: &str) -> Vec<String> {
     lines
 }
 
-/// Returns the lines of a constraint of sets.
+/// Formats a constraint with resource sets.
 pub fn lines_of_sets(
     id: &str,
     words: &str,
@@ -477,7 +427,7 @@ fn lines_of_rules(title: &str, rules: &[RuleView], ids: bool) -> Vec<String> {
 }
 
 impl SetView {
-    /// Returns the options of the set as words.
+    /// Formats the options of the set as `name=value` words.
     pub fn words(&self) -> String {
         joined([
             flag("sequential", self.sequential),
@@ -492,7 +442,7 @@ impl SetView {
 }
 
 impl Location {
-    /// Returns how the resource is called: by its id or by a pattern.
+    /// Formats the constraint's resource or resource pattern, with its role.
     pub fn subject(&self) -> String {
         match (&self.resource_id, &self.resource_pattern) {
             (Some(id), _) => named(self.role.as_ref(), "resource", id),
@@ -510,7 +460,7 @@ impl Location {
         }
     }
 
-    /// Returns the lines of the constraint.
+    /// Formats the constraint as text.
     pub fn lines(&self, ids: bool) -> Vec<String> {
         let id = &self.attributes.constraint_id;
         let head = match &self.attributes.node {
@@ -530,14 +480,14 @@ impl Location {
 }
 
 impl ColocationAttributes {
-    /// Returns the options as words.
+    /// Formats the options as `name=value` words.
     pub fn words(&self) -> String {
         joined([word("score", self.score.as_ref()), word("influence", self.influence.as_ref())])
     }
 }
 
 impl Colocation {
-    /// Returns the lines of the constraint.
+    /// Formats the constraint as text.
     pub fn lines(&self, ids: bool) -> Vec<String> {
         let head = format!(
             "{} with {}",
@@ -554,7 +504,7 @@ impl Colocation {
 }
 
 impl OrderAttributes {
-    /// Returns the options as words.
+    /// Formats the options as `name=value` words.
     pub fn words(&self) -> String {
         joined([
             flag("symmetrical", self.symmetrical),
@@ -566,7 +516,7 @@ impl OrderAttributes {
 }
 
 impl Order {
-    /// Returns the lines of the constraint.
+    /// Formats the constraint as text.
     pub fn lines(&self, ids: bool) -> Vec<String> {
         let head = format!(
             "{} then {}",
@@ -582,14 +532,14 @@ impl TicketAttributes {
         joined([word("loss-policy", self.loss_policy.as_ref())])
     }
 
-    /// Returns the options of a constraint of sets as words.
+    /// Formats the options of a set constraint as `name=value` words.
     pub fn set_words(&self) -> String {
         joined([word("ticket", Some(&self.ticket)), word("loss-policy", self.loss_policy.as_ref())])
     }
 }
 
 impl Ticket {
-    /// Returns the lines of the constraint.
+    /// Formats the constraint as text.
     pub fn lines(&self, ids: bool) -> Vec<String> {
         let head = format!(
             "{} depends on ticket '{}'",

@@ -1,4 +1,4 @@
-//! Constraints that move resources: ban, prefer, clear.
+//! The location constraints of `pcs resource ban`, `move` and `clear`.
 
 use cib::Element;
 
@@ -15,7 +15,8 @@ fn is_promotable(element: &Element) -> bool {
     element.name() == "master" || (is_clone(element) && wanted.is_some_and(crate::options::is_true))
 }
 
-/// Only a promotable clone is promoted; what is inside one is promoted with it.
+/// Reports an error unless `id` is a promotable clone. The error names the enclosing promotable
+/// clone, if any.
 fn check_promotable(env: &mut Environment<'_>, id: &str) {
     if find(&env.cib, id).is_some_and(is_promotable) {
         return;
@@ -39,7 +40,8 @@ fn check_node(env: &mut Environment<'_>, node: &str) {
     }
 }
 
-/// Refuses what only goes elsewhere together with the bundle or the clone around it.
+/// Reports an error if the resource can only be moved or banned through its enclosing clone or
+/// bundle.
 fn check_holder(env: &mut Environment<'_>, id: &str, promoted: bool, moves: bool) {
     let Some(holder) = crate::constraint::stand_in(&env.cib, id) else {
         if promoted {
@@ -66,7 +68,7 @@ fn check_holder(env: &mut Environment<'_>, id: &str, promoted: bool, moves: bool
     }
 }
 
-/// Reports what is no resource; says whether it is one.
+/// Returns `true` if `id` is a resource other than a fence device. Otherwise reports an error.
 fn check_resource(env: &mut Environment<'_>, id: &str) -> bool {
     let found = find(&env.cib, id);
     let is_resource = found.is_some_and(|element| !is_stonith(element));
@@ -79,18 +81,17 @@ fn check_resource(env: &mut Environment<'_>, id: &str) -> bool {
     is_resource
 }
 
-/// One request to keep a resource off a node or on it.
+/// The arguments for banning or moving a resource.
 #[derive(Clone, Debug)]
 pub struct Request<'a> {
-    /// The resource.
     pub resource: &'a str,
-    /// The node; none means the one it runs on.
+    /// The node. If `None`, the resource is banned from its current node.
     pub node: Option<&'a str>,
-    /// Only in the promoted role.
+    /// `true` to constrain only the promoted role.
     pub promoted: bool,
-    /// When the constraint ends to hold, as ISO 8601.
+    /// The expiry time of the constraint, in ISO 8601.
     pub until: Option<&'a str>,
-    /// What was typed for how long it holds and is no time.
+    /// The user's `lifetime` value, if it is not a valid duration.
     pub bad_lifetime: Option<&'a str>,
 }
 
@@ -120,10 +121,7 @@ fn check(env: &mut Environment<'_>, request: &Request<'_>, verb: &str) -> Outcom
     }
 }
 
-/// Bans a resource from a node; `active` names the nodes it runs on.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Bans a resource from a node. `active` lists the nodes on which the resource is running.
 pub fn ban(env: &mut Environment<'_>, request: &Request<'_>, active: &[String]) -> Outcome {
     check(env, request, "ban")?;
     keep_off(env, request, active)
@@ -152,16 +150,14 @@ fn keep_off(env: &mut Environment<'_>, request: &Request<'_>, active: &[String])
     Ok(())
 }
 
-/// Makes a resource prefer a node above all; without one it is banned from where it runs.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Makes a resource prefer a node with score `INFINITY`. If no node is given, bans the resource
+/// from its current node.
 pub fn prefer(env: &mut Environment<'_>, request: &Request<'_>, active: &[String]) -> Outcome {
     check(env, request, "move")?;
     let Some(node) = request.node else {
         return keep_off(env, request, active);
     };
-    // an older ban of that node would win
+    // An existing ban on the node would override the preference.
     remove(env, request.resource, Some(node), true);
     put(env, request.preference_constraint(node));
     tell_end(env, request);
@@ -171,7 +167,7 @@ pub fn prefer(env: &mut Environment<'_>, request: &Request<'_>, active: &[String
     Ok(())
 }
 
-/// The ids of a constraint and of the rule that ends it, as crm_resource gives them.
+/// The ids of a constraint and its expiry rule, as `crm_resource` generates them.
 struct RuleNames {
     constraint: String,
     rule: String,
@@ -270,7 +266,7 @@ pub fn is_expired(constraint: &Element, now: &str) -> bool {
         .any(|e| e.get("end").is_some_and(|end| end < now))
 }
 
-/// Removes constraints, and returns their ids.
+/// Removes the constraints that match a predicate, and returns their ids.
 fn remove_constraints(env: &mut Environment<'_>, goes: impl Fn(&Element) -> bool) -> Vec<String> {
     let mut gone = Vec::new();
     env.section("constraints").retain_children(|constraint| {
@@ -300,10 +296,8 @@ fn remove(
     })
 }
 
-/// Takes back what `ban` and `prefer` did. `expired`: only what no longer holds at `now`.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Removes the constraints created by `ban` and `prefer`. If `expired` holds the current time,
+/// removes only the expired ones.
 pub fn clear(
     env: &mut Environment<'_>,
     resource: &str,

@@ -1,4 +1,4 @@
-//! Bundles: containers that hold a resource.
+//! Bundles, which run a resource in containers.
 
 use cib::Element;
 
@@ -11,26 +11,25 @@ use crate::nvset::{self, Pairs};
 use crate::options::{self, Wanted};
 use crate::report::{Failed, Outcome};
 
-/// What is said of a bundle.
+/// The settings for creating, updating or resetting a bundle.
 #[derive(Clone, Debug, Default)]
 pub struct Request {
-    /// What runs the container.
+    /// The container runtime, such as `podman`.
     pub container_type: String,
-    /// The container.
+    /// The container options.
     pub container: Pairs,
-    /// The network.
+    /// The network options.
     pub network: Pairs,
-    /// Ports.
+    /// The port mappings to add.
     pub ports: Vec<Pairs>,
-    /// Storage.
+    /// The storage mappings to add.
     pub storage: Vec<Pairs>,
-    /// Ports to take away.
+    /// The ids of the port mappings to remove.
     pub ports_gone: Vec<String>,
-    /// Storage to take away.
+    /// The ids of the storage mappings to remove.
     pub storage_gone: Vec<String>,
-    /// Meta attributes.
     pub meta: Pairs,
-    /// Whether it is to stay stopped.
+    /// `true` to set `target-role=Stopped`.
     pub disabled: bool,
 }
 
@@ -54,8 +53,8 @@ fn is_port(text: &str) -> bool {
     text.parse::<u16>().is_ok_and(|port| port > 0)
 }
 
-/// Whether options are those of something new, where an empty value is a bad one, or change what is there,
-/// where it takes an option away.
+/// The meaning of an empty option value: it is invalid for a new element, and removes the option
+/// from an existing one.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Of {
     New,
@@ -63,13 +62,13 @@ enum Of {
 }
 
 impl Of {
-    /// Returns what is said of an option, unless it takes it away.
+    /// Returns the value of an option, or `None` if the option is absent or being removed.
     fn value(self, pairs: &Pairs, name: &str) -> Option<String> {
         let value = nvset::get(pairs, name)?;
         (self == Self::New || !value.is_empty()).then(|| value.to_owned())
     }
 
-    /// Returns the names of options that are to be there.
+    /// Returns the names of the options that are not being removed.
     fn names(self, pairs: &Pairs) -> impl Iterator<Item = &str> {
         let stays = move |value: &str| self == Self::New || !value.is_empty();
         pairs.iter().filter(move |(_, value)| stays(value)).map(|(name, _)| name.as_str())
@@ -125,7 +124,7 @@ fn check_one_of(env: &mut Environment<'_>, pairs: &Pairs, kind: &str, one: &str,
 }
 
 fn check_mappings(env: &mut Environment<'_>, id: &str, request: &Request, force: bool) {
-    // a bundle that is made is not in the document yet
+    // A new bundle is not in the CIB yet, so reserve its id.
     let mut taken = vec![id.to_owned()];
     for pairs in &request.ports {
         env.check_names(names(pairs), &PORT, "port-map", Some(force));
@@ -165,7 +164,7 @@ fn check_mappings(env: &mut Environment<'_>, id: &str, request: &Request, force:
     }
 }
 
-/// Checks that mappings which are to go are there, and are the bundle's.
+/// Checks that the mappings to remove exist and belong to the bundle.
 fn check_gone(
     env: &mut Environment<'_>,
     bundle: &Element,
@@ -201,10 +200,7 @@ fn warn_meta(env: &mut Environment<'_>, meta: &Pairs) {
     }
 }
 
-/// Makes a bundle.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Creates a bundle.
 pub fn create(env: &mut Environment<'_>, id: &str, request: &Request, force: bool) -> Outcome {
     if request.container_type == "podman" {
         env.require_schema(crate::schema::OF_PODMAN);
@@ -224,7 +220,7 @@ pub fn create(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
     let meta = all_meta(request);
     let set =
         nvset::new_set("meta_attributes", &format!("{id}-meta_attributes"), &nvset::sorted(&meta));
-    // as pcs places it: in front where nothing but '--disabled' asks for it
+    // Like the original pcs, put the meta attributes first if they come only from `--disabled`.
     let in_front = request.meta.is_empty();
     if in_front && !meta.is_empty() {
         bundle.push(set.clone());
@@ -238,7 +234,7 @@ pub fn create(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
     Ok(())
 }
 
-/// Returns the meta attributes wanted, `--disabled` among them.
+/// Returns the meta attributes, including the `target-role` that `--disabled` implies.
 fn all_meta(request: &Request) -> Pairs {
     let mut meta = request.meta.clone();
     if request.disabled {
@@ -259,9 +255,9 @@ fn with_pairs(mut element: Element, pairs: &Pairs) -> Element {
     element
 }
 
-/// Puts network, ports and storage into a bundle.
+/// Adds the network options, port mappings and storage mappings to a bundle.
 fn fill(env: &Environment<'_>, bundle: &mut Element, id: &str, request: &Request, of: Of) {
-    // an id that somebody chose for one mapping is not made up for another
+    // Reserve the user's ids, so that no generated id collides with them.
     let mut taken: Vec<String> = (request.ports.iter().chain(&request.storage))
         .filter_map(|pairs| nvset::get(pairs, "id").map(str::to_owned))
         .collect();
@@ -309,15 +305,12 @@ fn find_bundle(env: &Environment<'_>, id: &str) -> Outcome<Element> {
     }
 }
 
-/// Says whether the cluster can reach what runs behind a network.
+/// Returns `true` if the network settings let the cluster connect to the container.
 fn is_reachable(network: &Element) -> bool {
     network.get("ip-range-start").is_some() || network.get("control-port").is_some()
 }
 
-/// Changes a bundle.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Updates a bundle.
 pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: bool) -> Outcome {
     let bundle = find_bundle(env, id)?;
     check_container(env, &request.container, Of::Changed, force);
@@ -349,7 +342,7 @@ pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
             part.retain_children(|m| !m.id().is_some_and(|id| gone.iter().any(|g| g == id)));
         }
     }
-    // ids of what is gone may be taken again
+    // Store the removals first, so that the freed ids can be reused.
     if let Some(element) = find_mut(&mut env.cib, id) {
         *element = changed.clone();
     }
@@ -361,10 +354,7 @@ pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
     Ok(())
 }
 
-/// Makes a bundle anew, keeping its id, what is inside, and its sections, which are emptied.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Replaces all settings of a bundle, keeping its id, its resource and its container type.
 pub fn reset(env: &mut Environment<'_>, id: &str, request: &Request, force: bool) -> Outcome {
     let mut bundle = find_bundle(env, id)?;
     for part in bundle.children_mut().filter(|part| !super::is_resource(part)) {
@@ -374,7 +364,7 @@ pub fn reset(env: &mut Environment<'_>, id: &str, request: &Request, force: bool
         }
         *part = empty;
     }
-    // ids of what is gone may be taken again
+    // Store the removals first, so that the freed ids can be reused.
     if let Some(element) = find_mut(&mut env.cib, id) {
         *element = bundle.clone();
     }
@@ -395,7 +385,7 @@ pub fn reset(env: &mut Environment<'_>, id: &str, request: &Request, force: bool
     Ok(())
 }
 
-/// Checks that a bundle can take a resource.
+/// Checks that a resource can be added to a bundle.
 pub(crate) fn check_can_hold(
     env: &mut Environment<'_>,
     id: &str,

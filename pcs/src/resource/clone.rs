@@ -1,4 +1,4 @@
-//! Making clones of resources, and taking them back.
+//! Clones and unclones resources.
 
 use cib::Element;
 
@@ -10,13 +10,11 @@ use crate::message::Message;
 use crate::nvset::{self, Pairs};
 use crate::report::{Failed, Outcome};
 
-/// Attributes of constraints that name a resource.
+/// The constraint attributes that refer to a resource.
 const NAMING: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
 
-/// Makes a clone of a primitive or group, a promotable one if wanted; constraints follow to the clone.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Clones a primitive or group, and points its constraints at the clone. Returns the id of the
+/// clone.
 pub fn clone(
     env: &mut Environment<'_>,
     id: &str,
@@ -83,7 +81,7 @@ pub fn clone(
             new.push(copy);
             push_meta(&env.cib, &mut new, &clone_id, meta);
             let resources = env.section("resources");
-            // the clone stands where pcs puts it: behind the other resources
+            // Like the original pcs, put the clone after the other resources.
             resources.remove_child(|e| e.id() == Some(id));
             resources.push(new);
         }
@@ -105,20 +103,22 @@ pub fn clone(
     Ok(clone_id)
 }
 
-/// Options of clones that ask something of an agent.
+/// The clone options that require support from the agent.
 const DEMANDING: [&str; 2] = ["globally-unique", "promotable"];
 
-/// Whose agent is looked at, for the message that it does not fit.
+/// The resource to name in an error about an incompatible agent.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Member<'a> {
-    /// The primitive; none while it is being made.
+    /// The id of the primitive, or `None` if it is still being created.
     pub(super) resource: Option<&'a str>,
-    /// The group it is in.
+    /// The id of the primitive's group.
     pub(super) group: Option<&'a str>,
 }
 
-/// Checks that an agent can do what options of a clone ask. Only OCF agents can at all; of these,
-/// one that does not say that it can be promoted may be forced.
+/// Checks that an agent supports the clone options in `meta`.
+///
+/// Only OCF agents support `promotable` and `globally-unique`. `force` overrides a missing
+/// `promote` action in an OCF agent.
 pub(super) fn check_agent(
     env: &mut Environment<'_>,
     agent: &AgentName,
@@ -144,7 +144,7 @@ pub(super) fn check_agent(
     }
 }
 
-/// Checks the agents of all that a clone holds, or is to hold.
+/// Checks the agents of all primitives in `element` against the clone options in `meta`.
 pub(super) fn check_agents(
     env: &mut Environment<'_>,
     element: &Element,
@@ -165,7 +165,8 @@ pub(super) fn check_agents(
     if env.has_errors() { Err(Failed::Said) } else { Ok(()) }
 }
 
-/// Checks the agent of one primitive in a clone. Only OCF agents say whether they fit, so they must be there.
+/// Checks the agent of one primitive in a clone. An OCF agent must be installed, because the check
+/// needs its metadata.
 fn check_member(
     env: &mut Environment<'_>,
     primitive: &Element,
@@ -197,16 +198,13 @@ fn rename_in_constraints(env: &mut Environment<'_>, from: &str, to: &str) {
     }
 }
 
-/// Takes a resource out of its clone. What names the clone goes with it.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Takes a resource out of its clone, and removes the clone and all references to the clone.
 pub fn unclone(env: &mut Environment<'_>, id: &str) -> Outcome {
     let Some(element) = find(&env.cib, id).filter(|e| e.name() != "bundle") else {
         let near = super::near(&env.cib, id);
         return Err(Failed::because(Message::CouldNotFindResource { id: id.into(), near }));
     };
-    // a member of a cloned group leaves the group and with it the clone
+    // A member of a cloned group is uncloned by taking it out of the group.
     if let Some(group) = parent(&env.cib, id)
         && group.name() == "group"
         && group.id().and_then(|g| parent(&env.cib, g)).is_some_and(is_clone)
@@ -242,7 +240,8 @@ pub fn unclone(env: &mut Environment<'_>, id: &str) -> Outcome {
     Ok(())
 }
 
-/// Removes what names a clone that is gone; only constraints that are empty without it are worth a word.
+/// Removes the references to a deleted clone. Reports only the sets and constraints that become
+/// empty.
 fn forget(env: &mut Environment<'_>, id: &str) {
     for message in super::group::forget(env, id) {
         if matches!(message, Message::RemovingSet { .. } | Message::RemovingEmptyConstraint { .. })

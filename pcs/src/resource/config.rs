@@ -1,4 +1,4 @@
-//! What is configured, as values that show themselves as text, JSON or commands.
+//! Serializable views of the resource configuration.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,186 +9,137 @@ use super::{is_clone, is_stonith, members, whole};
 use crate::agent::AgentName;
 use crate::nvset::{PairView, SetView};
 
-/// All resources of a document, or some of them.
+/// The resources of a CIB, or a subset of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Resources {
-    /// Primitives, wherever they stand.
+    /// All primitives, including those in groups, clones and bundles.
     pub primitives: Vec<PrimitiveView>,
-    /// Clones.
     pub clones: Vec<CloneView>,
-    /// Groups.
     pub groups: Vec<GroupView>,
-    /// Bundles.
     pub bundles: Vec<BundleView>,
-    /// Values that the document does not hold, where they are wanted: by resource and parameter.
+    /// The values of secret parameters, by resource id and parameter name. Filled only for
+    /// `--show-secrets`.
     #[serde(skip)]
     pub secrets: BTreeMap<(String, String), String>,
 }
 
-/// A primitive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PrimitiveView {
-    /// Its id.
     pub id: String,
-    /// Its agent.
     pub agent_name: AgentName,
-    /// What somebody wrote about it.
     pub description: Option<String>,
-    /// Its operations.
     pub operations: Vec<OperationView>,
-    /// Its meta attributes.
     pub meta_attributes: Vec<SetView>,
-    /// Its parameters.
     pub instance_attributes: Vec<SetView>,
-    /// What it uses.
     pub utilization: Vec<SetView>,
 }
 
-/// An operation.
+/// An operation of a resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct OperationView {
-    /// Its id.
     pub id: String,
-    /// Its name.
     pub name: String,
-    /// Its interval.
     pub interval: String,
-    /// What somebody wrote about it.
     pub description: Option<String>,
-    /// How long to wait before the first time.
+    /// The delay before the first run.
     pub start_delay: Option<String>,
-    /// From when intervals are counted.
+    /// The point in time from which intervals are counted.
     pub interval_origin: Option<String>,
-    /// How long it may take.
     pub timeout: Option<String>,
-    /// Whether it takes place.
     pub enabled: Option<bool>,
-    /// Whether it is recorded while it runs.
+    /// `true` if the operation is recorded in the CIB while it is pending.
     pub record_pending: Option<bool>,
-    /// In which role.
+    /// The resource role that the operation applies to.
     pub role: Option<String>,
-    /// What happens when it fails.
     pub on_fail: Option<String>,
-    /// Its meta attributes.
     pub meta_attributes: Vec<SetView>,
-    /// Its parameters.
     pub instance_attributes: Vec<SetView>,
 }
 
-/// A clone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CloneView {
-    /// Its id.
     pub id: String,
-    /// What somebody wrote about it.
     pub description: Option<String>,
-    /// What is cloned.
+    /// The id of the cloned resource.
     pub member_id: String,
-    /// Its meta attributes.
     pub meta_attributes: Vec<SetView>,
-    /// Its parameters.
     pub instance_attributes: Vec<SetView>,
 }
 
-/// A group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct GroupView {
-    /// Its id.
     pub id: String,
-    /// What somebody wrote about it.
     pub description: Option<String>,
-    /// Its members in order.
+    /// The ids of the members, in order.
     pub member_ids: Vec<String>,
-    /// Its meta attributes.
     pub meta_attributes: Vec<SetView>,
-    /// Its parameters.
     pub instance_attributes: Vec<SetView>,
 }
 
-/// A bundle.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct BundleView {
-    /// Its id.
     pub id: String,
-    /// What somebody wrote about it.
     pub description: Option<String>,
-    /// The resource in it.
+    /// The id of the resource in the bundle.
     pub member_id: Option<String>,
-    /// What runs the container.
+    /// The container runtime, such as `podman`.
     pub container_type: Option<String>,
-    /// The container.
     pub container_options: Option<ContainerView>,
-    /// Its network.
     pub network: Option<NetworkView>,
-    /// Ports of it.
     pub port_mappings: Vec<PortView>,
-    /// Its storage.
     pub storage_mappings: Vec<StorageView>,
-    /// Its meta attributes.
     pub meta_attributes: Vec<SetView>,
-    /// Its parameters.
     pub instance_attributes: Vec<SetView>,
 }
 
-/// What a container is made of.
+/// The container options of a bundle.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ContainerView {
-    /// The image.
     pub image: String,
-    /// How many at once.
     pub replicas: Option<u64>,
-    /// How many on one host.
     pub replicas_per_host: Option<u64>,
-    /// How many promoted.
     pub promoted_max: Option<u64>,
-    /// What runs in it.
     pub run_command: Option<String>,
-    /// Its network mode.
+    /// The network mode of the container.
     pub network: Option<String>,
-    /// Further options.
+    /// Extra command-line options for the container runtime.
     pub options: Option<String>,
 }
 
-/// The network of a bundle.
+/// The network options of a bundle.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NetworkView {
-    /// The first address.
     pub ip_range_start: Option<String>,
-    /// The port of the executor inside.
+    /// The port of the executor in the container.
     pub control_port: Option<u64>,
-    /// The host's interface.
     pub host_interface: Option<String>,
-    /// The host's netmask.
     pub host_netmask: Option<u64>,
-    /// Whether hosts entries are made.
+    /// `true` to add the bundle's addresses to `/etc/hosts` in the containers.
     pub add_host: Option<bool>,
 }
 
-/// A port of a bundle.
+/// A port mapping of a bundle.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PortView {
-    /// Its id.
     pub id: String,
-    /// The port outside.
+    /// The port on the host.
     pub port: Option<u64>,
-    /// The port inside.
+    /// The port in the container.
     pub internal_port: Option<u64>,
-    /// A range of ports.
     pub range: Option<String>,
 }
 
-/// Storage of a bundle.
+/// A storage mapping of a bundle.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct StorageView {
-    /// Its id.
     pub id: String,
-    /// The directory outside.
+    /// The directory on the host.
     pub source_dir: Option<String>,
-    /// The directory outside, one a replica.
+    /// The host directory that contains one subdirectory per replica.
     pub source_dir_root: Option<String>,
-    /// The directory inside.
+    /// The directory in the container.
     pub target_dir: String,
-    /// How it is mounted.
+    /// The mount options.
     pub options: Option<String>,
 }
 
@@ -224,7 +175,8 @@ impl PrimitiveView {
 }
 
 impl PrimitiveView {
-    /// Drops what a template says and the resource itself says otherwise; its own values stand first.
+    /// Removes the template's values that the resource overrides. Assumes that the resource's own
+    /// values come first.
     fn drop_overridden(&mut self) {
         for sets in
             [&mut self.meta_attributes, &mut self.instance_attributes, &mut self.utilization]
@@ -273,7 +225,7 @@ impl CloneView {
     }
 }
 
-/// Reads what is said of a clone. A `<master>` of old is a promotable clone without saying so.
+/// Reads the meta attributes of a clone. Adds `promotable=true` for a legacy `<master>` element.
 fn meta_of_clone(element: &Element) -> Vec<SetView> {
     let mut sets = SetView::all(element, "meta_attributes");
     if element.name() != "master" {
@@ -304,7 +256,7 @@ impl GroupView {
     }
 }
 
-/// What runs containers.
+/// The known container runtimes.
 pub(crate) const CONTAINERS: [&str; 3] = ["docker", "podman", "rkt"];
 
 impl BundleView {
@@ -362,11 +314,11 @@ impl BundleView {
 }
 
 impl Resources {
-    /// Reads all resources of a document.
+    /// Reads all resources in the CIB.
     pub fn of(cib: &Element) -> Self {
         let mut all = Self::default();
         if let Some(resources) = cib.at(&["configuration", "resources"]) {
-            // primitives are listed as they hang: bundles, groups and clones are walked in turn
+            // Primitives are listed in document order, including the nested ones.
             for element in resources.children() {
                 all.add(cib, element);
             }
@@ -393,7 +345,7 @@ impl Resources {
         }
     }
 
-    /// Keeps fence devices only, or everything else only.
+    /// Keeps only fence devices if `stonith` is set, otherwise only the other resources.
     pub fn filtered(mut self, stonith: bool) -> Self {
         self.primitives.retain(|p| p.agent_name.is_stonith() == stonith);
         if stonith {
@@ -404,7 +356,7 @@ impl Resources {
         self
     }
 
-    /// Keeps these resources with what is in them; also returns which ids were not found.
+    /// Returns the resources in `ids` with their members, and the ids that were not found.
     pub fn restricted(&self, ids: &[String]) -> (Self, Vec<String>) {
         let mut kept = Self::default();
         let mut missing = Vec::new();
@@ -446,12 +398,11 @@ impl Resources {
         true
     }
 
-    /// Sorts primitives by their ids.
+    /// Sorts the primitives by id.
     pub fn sort(&mut self) {
         self.primitives.sort_by(|a, b| a.id.cmp(&b.id));
     }
 
-    /// Says whether there is nothing.
     pub fn is_empty(&self) -> bool {
         self.primitives.is_empty()
             && self.groups.is_empty()
@@ -460,7 +411,7 @@ impl Resources {
     }
 }
 
-/// Says whether a cluster can fence: with a device, or by the watchdogs of its nodes.
+/// Returns `true` if the cluster has a fence device or a watchdog.
 pub fn can_fence(cib: &Element) -> bool {
     let has_watchdog = crate::property::value(cib, "have-watchdog").is_some_and(model::is_true);
     has_watchdog || super::primitives(cib).any(is_stonith)

@@ -1,4 +1,4 @@
-//! Creating a primitive: alone, in a group, as a clone, in a bundle; a resource or a fence device.
+//! Creates resources and fence devices, optionally inside a group, clone or bundle.
 
 use cib::Element;
 
@@ -14,62 +14,52 @@ use crate::nvset::{self, Pairs};
 use crate::operations;
 use crate::report::{Failed, Outcome};
 
-/// What is to be created.
+/// The settings of a new resource.
 #[derive(Clone, Debug, Default)]
 pub struct Request {
-    /// The new resource's id.
     pub id: String,
-    /// The agent, as somebody typed it.
+    /// The agent name as given by the user.
     pub agent: String,
-    /// Parameters of the agent.
+    /// The instance attributes.
     pub parameters: Pairs,
-    /// Meta attributes.
     pub meta: Pairs,
-    /// Operations.
     pub operations: Vec<Pairs>,
-    /// Where it goes.
+    /// The parent of the new resource.
     pub target: Target,
-    /// Whether it is to stay stopped.
+    /// `true` to set `target-role=Stopped`.
     pub disabled: bool,
-    /// Whether the operations the agent advises are left out.
+    /// `true` to omit the agent's recommended operations, except monitors.
     pub no_advised_operations: bool,
-    /// Whether the agent itself is to check the parameters.
+    /// `true` if a failed validation by the agent is an error rather than a warning.
     pub agent_validation: bool,
-    /// Whether what can be overridden is.
+    /// `true` to turn forceable errors into warnings.
     pub force: bool,
 }
 
-/// Where a new resource goes.
+/// The parent of a new resource.
 #[derive(Clone, Debug, Default)]
 pub enum Target {
-    /// It stands alone.
+    /// No parent.
     #[default]
     Alone,
-    /// Into a group.
+    /// A group, which is created if necessary.
     Group {
-        /// The group's id.
         group: String,
-        /// Where in it.
+        /// The position in the group.
         place: Place,
     },
-    /// It becomes a clone.
+    /// A new clone.
     Clone {
-        /// The clone's id, if it is given.
+        /// The id of the clone, or `None` to generate one.
         id: Option<String>,
-        /// Meta attributes of the clone.
+        /// The meta attributes of the clone.
         meta: Pairs,
     },
-    /// Into a bundle.
-    Bundle {
-        /// The bundle's id.
-        bundle: String,
-    },
+    /// An existing bundle.
+    Bundle { bundle: String },
 }
 
-/// Creates a resource that is no fence device.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Creates a resource other than a fence device.
 pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let agent = env.find_agent(&request.agent)?;
     if agent.is_stonith() {
@@ -80,9 +70,6 @@ pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
 }
 
 /// Creates a fence device.
-///
-/// # Errors
-/// The reports or the error say why.
 pub fn create_stonith(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let agent = fence_agent(env, &request.agent)?;
     create_primitive(env, request, &agent)
@@ -96,7 +83,7 @@ fn fence_agent(env: &mut Environment<'_>, name: &str) -> Outcome<AgentName> {
     Ok(AgentName::stonith(name))
 }
 
-/// Creates the connection to a remote node.
+/// Creates the connection resource of a remote node.
 pub(crate) fn create_remote(
     env: &mut Environment<'_>,
     name: &str,
@@ -114,7 +101,7 @@ pub(crate) fn create_remote(
     }
     env.check_operations(&request.operations, metadata.as_ref(), request.force);
     if let Some(metadata) = &mut metadata {
-        // the address is an argument of its own
+        // The address is a separate argument, so `server` is not a valid option here.
         metadata.parameters.retain(|parameter| parameter.name != "server");
         if nvset::get(&request.parameters, "server").is_some() {
             let known: Vec<&str> = metadata.parameters.iter().map(|p| p.name.as_str()).collect();
@@ -178,10 +165,7 @@ fn create_primitive(env: &mut Environment<'_>, request: &Request, agent: &AgentN
     env.checked()
 }
 
-/// Says which agent a request for a resource or a fence device means, and that it is there.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Checks that the requested agent exists and supports the requested clone options.
 pub fn check_agent(env: &mut Environment<'_>, request: &Request, stonith: bool) -> Outcome {
     let agent = match stonith {
         true => fence_agent(env, &request.agent)?,
@@ -195,8 +179,8 @@ pub fn check_agent(env: &mut Environment<'_>, request: &Request, stonith: bool) 
     env.checked()
 }
 
-/// Checks a resource that makes a node: other commands do that better, and nodes have names and addresses of
-/// their own.
+/// If the resource would create a remote or guest node, requires `--force` and checks that the
+/// node's name and address are unused.
 fn check_node(env: &mut Environment<'_>, request: &Request, agent: &AgentName) {
     let guest = nvset::get(&request.meta, "remote-node");
     if guest.is_some() {
@@ -204,13 +188,13 @@ fn check_node(env: &mut Environment<'_>, request: &Request, agent: &AgentName) {
         crate::remote::check_free(env, guest, nvset::get(&request.meta, "remote-addr"));
     } else if agent.is_remote() {
         env.forceable(Message::UseAddRemote, request.force);
-        // a remote node without an address has its name for one
+        // The address of a remote node defaults to its name.
         let address = nvset::get(&request.parameters, "server").unwrap_or(&request.id);
         crate::remote::check_free(env, None, Some(address));
     }
 }
 
-/// Checks the names of a clone or a group that are to be.
+/// Validates the id of the target clone or group.
 fn check_target(env: &mut Environment<'_>, request: &Request) -> Outcome {
     match &request.target {
         Target::Clone { id: Some(id), .. } => {
@@ -232,7 +216,8 @@ fn check_target(env: &mut Environment<'_>, request: &Request) -> Outcome {
     }
 }
 
-/// Checks the parameters of a new resource against what its agent says.
+/// Validates the parameters of a new resource against the agent's metadata, and then with the agent
+/// itself.
 fn check_parameters(
     env: &mut Environment<'_>,
     agent: &AgentName,
@@ -257,7 +242,7 @@ fn check_parameters(
     }
 }
 
-/// Reports parameters an agent does not know.
+/// Reports parameters that the agent does not define.
 pub(crate) fn check_names(
     env: &mut Environment<'_>,
     metadata: &AgentMetadata,
@@ -269,7 +254,7 @@ pub(crate) fn check_names(
     env.check_names(parameters.iter().map(|(name, _)| name.as_str()), &known, kind, Some(force));
 }
 
-/// Reports parameters an agent needs and does not get.
+/// Reports missing required parameters.
 pub(crate) fn check_required(
     env: &mut Environment<'_>,
     metadata: &AgentMetadata,
@@ -303,8 +288,8 @@ pub(crate) fn check_required(
     env.check_required(missing, kind, Some(force));
 }
 
-/// Warns about parameters an agent no longer wants. A fence device's `action` would turn every
-/// fencing into that action, so it must be forced.
+/// Warns about deprecated parameters. A fence device's `action` requires `--force`, because it
+/// would override every fencing action.
 pub(crate) fn check_deprecated(
     env: &mut Environment<'_>,
     metadata: &AgentMetadata,
@@ -330,8 +315,11 @@ pub(crate) fn check_deprecated(
     }
 }
 
-/// Reports values that must be unique among the resources of an agent and are not; of a group of parameters one must
-/// differ. `given` are those that somebody typed, `all` those that the resource has then.
+/// Reports unique parameters whose values another resource of the same agent already has. In a
+/// unique group, at least one value must differ.
+///
+/// `given` holds the parameters being set, and `all` holds the resulting parameters of the
+/// resource.
 pub(crate) fn check_unique(
     env: &mut Environment<'_>,
     agent: &AgentName,
@@ -385,7 +373,7 @@ pub(crate) fn check_unique(
     }
 }
 
-/// Warns about meta attributes that do nothing.
+/// Warns about unknown meta attributes.
 pub(crate) fn warn_unknown_meta(env: &mut Environment<'_>, meta: &Pairs, kind: &str) {
     if meta.is_empty() {
         return;
@@ -410,7 +398,7 @@ pub(crate) fn warn_unknown_meta(env: &mut Environment<'_>, meta: &Pairs, kind: &
     }
 }
 
-/// Returns the operations of a new resource: what was typed and what its agent advises.
+/// Returns the user's operations plus those that the agent recommends.
 fn all_operations(
     env: &mut Environment<'_>,
     request: &Request,
@@ -454,7 +442,7 @@ fn build(
     }
     let mut sets = [("instance_attributes", &request.parameters), ("meta_attributes", &meta)];
     if request.meta.is_empty() && request.disabled {
-        // as pcs places it: in front where nothing but '--disabled' asks for it
+        // Like the original pcs, put the meta attributes first if they come only from `--disabled`.
         sets.reverse();
     }
     for (kind, pairs) in sets {
@@ -466,7 +454,7 @@ fn build(
     let mut list = Element::new("operations");
     let mut taken = Vec::new();
     for operation in operations {
-        // what has no value is not written for a new resource, as pcs does
+        // Like the original pcs, omit options with empty values.
         let operation = operation.iter().filter(|(_, value)| !value.is_empty()).cloned().collect();
         list.push(operations::build(&env.cib, id, &operation, &mut taken));
     }
@@ -491,7 +479,8 @@ fn place(env: &mut Environment<'_>, request: &Request, primitive: Element) -> Ou
                 None => ids::free(&env.cib, &format!("{}-clone", request.id)),
             };
             let mut clone = Element::new("clone").with("id", clone_id.as_str());
-            // as pcs places it: in front where nothing but '--disabled' asks for it
+            // Like the original pcs, put the meta attributes first if they come only from
+            // `--disabled`.
             let in_front = meta.is_empty();
             if !in_front {
                 clone.push(primitive.clone());

@@ -1,4 +1,4 @@
-//! Deleting resources and fence devices.
+//! Deletes resources and fence devices.
 
 use cib::Element;
 
@@ -9,10 +9,7 @@ use crate::message::Message;
 use crate::removal::Removal;
 use crate::report::Outcome;
 
-/// Deletes resources with everything that refers to them only.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Deletes resources and the elements that depend on them.
 pub fn delete(env: &mut Environment<'_>, ids: &[String], stonith: bool, force: bool) -> Outcome {
     let removal = Removal::plan(&env.cib, ids);
     let resources = removal.resources(&env.cib);
@@ -32,7 +29,8 @@ pub fn delete(env: &mut Environment<'_>, ids: &[String], stonith: bool, force: b
     Ok(())
 }
 
-/// Refuses to delete remote and guest nodes: their hosts and the cluster's other nodes would not hear of it.
+/// Rejects the deletion of remote and guest nodes, which also requires changes on their hosts and
+/// on the cluster nodes.
 fn refuse_nodes(env: &mut Environment<'_>, resources: &[String]) {
     let found = || resources.iter().filter_map(|id| Some((id.clone(), find(&env.cib, id)?)));
     let guests = found().filter(|(_, element)| {
@@ -46,9 +44,10 @@ fn refuse_nodes(env: &mut Environment<'_>, resources: &[String]) {
     }
 }
 
-/// Refuses to take the last means of fencing away.
+/// Reports a forceable error if fencing is enabled and `gone` includes the last enabled fence
+/// device.
 pub(super) fn check_fencing_left(env: &mut Environment<'_>, gone: &[String], force: bool) {
-    // the watchdog alone fences nobody unless SBD runs
+    // `fence_watchdog` does not count, because it cannot fence without SBD.
     let enabled = |e: &&Element| {
         is_stonith(e)
             && e.get("type") != Some("fence_watchdog")

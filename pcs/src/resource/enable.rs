@@ -1,4 +1,4 @@
-//! Enabling, disabling, managing and unmanaging resources.
+//! Enables, disables, manages and unmanages resources.
 
 use std::collections::BTreeSet;
 
@@ -12,10 +12,10 @@ use crate::report::Outcome;
 
 const KINDS: [&str; 5] = ["bundle", "clone", "group", "resource", "tag"];
 
-/// Returns the resources ids stand for; a tag stands for the resources in it.
+/// Replaces each tag in `ids` with the resources in that tag.
 ///
 /// # Errors
-/// There is no such resource or tag.
+/// Returns an error if an id is neither a resource nor a tag.
 pub fn expand(env: &mut Environment<'_>, ids: &[String]) -> Outcome<Vec<String>> {
     let mut expanded: Vec<String> = Vec::new();
     for id in ids {
@@ -41,11 +41,8 @@ pub fn expand(env: &mut Environment<'_>, ids: &[String]) -> Outcome<Vec<String>>
     Ok(expanded)
 }
 
-/// Lets the cluster start resources: what holds them and, in clones and bundles, what is in them
-/// too, so that nothing keeps them stopped.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Removes `target-role` from resources. For clones and bundles, removes it from both the parent
+/// and its member, because either can keep the resource stopped.
 pub fn enable(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     let ids = expand(env, ids)?;
     let mut all: BTreeSet<String> = BTreeSet::new();
@@ -69,10 +66,7 @@ pub fn enable(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
     Ok(())
 }
 
-/// Makes the cluster stop resources. Without `force` the last enabled fence device stays enabled.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Sets `target-role=Stopped` on resources. Disabling the last fence device requires `force`.
 pub fn disable(env: &mut Environment<'_>, ids: &[String], force: bool) -> Outcome {
     let ids = expand(env, ids)?;
     super::delete::check_fencing_left(env, &ids, force);
@@ -94,7 +88,8 @@ fn is_unmanaged(element: &Element) -> bool {
         .is_some_and(|value| !crate::options::is_true(value))
 }
 
-/// Says why nothing will happen: the resource, what holds it or what is in it is unmanaged.
+/// Warns if the resource, an ancestor or a descendant is unmanaged, because the change then has no
+/// effect.
 fn warn_unmanaged(env: &mut Environment<'_>, id: &str) {
     let family = whole_family(&env.cib, id);
     if family.iter().any(|id| find(&env.cib, id).is_some_and(is_unmanaged)) {
@@ -111,7 +106,7 @@ fn primitives_below(cib: &Element, id: &str) -> Vec<String> {
         .collect()
 }
 
-/// Returns a resource, all that holds it and all that is in it.
+/// Returns the ids of a resource, its ancestors and its descendants.
 fn whole_family(cib: &Element, id: &str) -> Vec<String> {
     let mut all = Vec::new();
     let mut holder = parent(cib, id);
@@ -129,10 +124,7 @@ fn whole_family(cib: &Element, id: &str) -> Vec<String> {
     all
 }
 
-/// Lets the cluster manage resources again.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Makes resources managed. With `monitors`, also enables their monitor operations.
 pub fn manage(env: &mut Environment<'_>, ids: &[String], monitors: bool) -> Outcome {
     for id in expand(env, ids)? {
         for member in whole_family(&env.cib, &id) {
@@ -149,10 +141,7 @@ pub fn manage(env: &mut Environment<'_>, ids: &[String], monitors: bool) -> Outc
     Ok(())
 }
 
-/// Makes the cluster neither start nor stop resources.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Makes resources unmanaged. With `monitors`, also disables their monitor operations.
 pub fn unmanage(env: &mut Environment<'_>, ids: &[String], monitors: bool) -> Outcome {
     for id in expand(env, ids)? {
         if find(&env.cib, &id).is_some_and(|e| e.name() == "bundle") {

@@ -1,4 +1,4 @@
-//! Groups: putting resources in and taking them out.
+//! Adds resources to groups and removes them.
 
 use std::sync::Arc;
 
@@ -10,23 +10,22 @@ use crate::ids;
 use crate::message::Message;
 use crate::report::{Failed, Outcome};
 
-/// The attributes by which a constraint names a resource.
+/// The constraint attributes that refer to a resource.
 const NAMING: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
 
-/// Where in a group.
+/// The position at which to insert into an ordered list, such as a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Place {
-    /// At its end.
     #[default]
     End,
-    /// Before this member.
+    /// Before the member with this id.
     Before(String),
-    /// Behind this member.
+    /// After the member with this id.
     After(String),
 }
 
 impl Place {
-    /// Returns the member the place is next to.
+    /// Returns the id of the neighbouring member, if any.
     pub fn adjacent(&self) -> Option<&str> {
         match self {
             Self::End => None,
@@ -35,7 +34,7 @@ impl Place {
     }
 }
 
-/// Checks a group and a place in it for resources that go there.
+/// Checks that the resources in `added` can be inserted into `group` at `place`.
 pub fn check_place(env: &mut Environment<'_>, group: &str, place: &Place, coming: &[&str]) {
     if check_adjacent(env, place) {
         check_name(env, group);
@@ -43,14 +42,14 @@ pub fn check_place(env: &mut Environment<'_>, group: &str, place: &Place, coming
     }
 }
 
-/// Returns whatever has this id and is known by it.
+/// Finds the configuration element with this id.
 fn existing<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
-    // the id of an ACL user is a user's name
+    // The `id` of an ACL user is a user name, not an element id.
     let found = cib.child("configuration").and_then(|configuration| configuration.find_id(id));
     found.filter(|element| element.name() != "acl_target")
 }
 
-/// Checks that the member which the place is next to is there at all.
+/// Checks that the neighbour named by `place` exists in the CIB.
 pub(super) fn check_adjacent(env: &mut Environment<'_>, place: &Place) -> bool {
     let missing = place.adjacent().filter(|adjacent| existing(&env.cib, adjacent).is_none());
     if let Some(adjacent) = missing {
@@ -60,14 +59,15 @@ pub(super) fn check_adjacent(env: &mut Environment<'_>, place: &Place) -> bool {
     missing.is_none()
 }
 
-/// Checks the name of a group that is to be made.
+/// Validates the name of the group if the group does not exist yet.
 pub(super) fn check_name(env: &mut Environment<'_>, group: &str) {
     if existing(&env.cib, group).is_none() {
         env.check_id(group, "group name");
     }
 }
 
-/// Checks what is called like the group, and the place in it; says whether resources may go there.
+/// Checks that `place` is a valid position in the group. Returns `false` if the id `group` belongs
+/// to something other than a group.
 fn check_inside(env: &mut Environment<'_>, group: &str, place: &Place, coming: &[&str]) -> bool {
     let inside = match existing(&env.cib, group) {
         Some(element) if element.name() == "group" => {
@@ -77,7 +77,7 @@ fn check_inside(env: &mut Environment<'_>, group: &str, place: &Place, coming: &
             env.error(Message::IdOfOtherKind { id: group.into(), expected: vec!["group".into()] });
             return false;
         }
-        // a guest node is known by its name, and has no element of its own
+        // The id is the name of a guest node, which has no element of its own.
         None if ids::exists(&env.cib, group) => {
             env.error(Message::IdOfOtherKind { id: group.into(), expected: vec!["group".into()] });
             return false;
@@ -98,7 +98,7 @@ fn check_inside(env: &mut Environment<'_>, group: &str, place: &Place, coming: &
     true
 }
 
-/// Puts elements into a group, which is made when it is missing.
+/// Inserts elements into a group, creating the group if necessary.
 pub fn insert(cib: &mut Element, group: &str, place: &Place, elements: Vec<Arc<Element>>) {
     if find(cib, group).is_none() {
         if let Some(resources) = cib.at_mut(&["configuration", "resources"]) {
@@ -125,10 +125,7 @@ pub fn insert(cib: &mut Element, group: &str, place: &Place, elements: Vec<Arc<E
     }
 }
 
-/// Puts resources that exist into a group.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Moves existing resources into a group.
 pub fn add(env: &mut Environment<'_>, group: &str, place: &Place, resources: &[String]) -> Outcome {
     if !check_adjacent(env, place) {
         return Err(Failed::Reported);
@@ -167,7 +164,8 @@ pub fn add(env: &mut Environment<'_>, group: &str, place: &Place, resources: &[S
     Ok(())
 }
 
-/// Checks that no group loses its last member and is gone while something names it or its clone.
+/// Reports an error if the move would empty a group while a constraint or permission refers to that
+/// group or its clone.
 fn check_left(env: &mut Environment<'_>, target: &str, coming: &[&str]) {
     let mut losers: Vec<(&Element, Vec<String>)> = Vec::new();
     for id in coming {
@@ -193,7 +191,7 @@ fn check_left(env: &mut Environment<'_>, target: &str, coming: &[&str]) {
     }
 }
 
-/// Says whether a constraint or a permission names a resource.
+/// Returns `true` if a constraint or an ACL permission refers to the resource.
 fn is_named(cib: &Element, id: &str) -> bool {
     let Some(configuration) = cib.child("configuration") else { return false };
     let sections = ["constraints", "acls"].into_iter().filter_map(|name| configuration.child(name));
@@ -204,7 +202,7 @@ fn is_named(cib: &Element, id: &str) -> bool {
     })
 }
 
-/// Checks that something is a resource which may go from where it is into a group.
+/// Returns `true` if `id` is a resource that can be moved into a group. Otherwise reports an error.
 fn check_coming(env: &mut Environment<'_>, id: &str) -> bool {
     let Some(element) = find(&env.cib, id) else {
         let expected: &[&str] = if existing(&env.cib, id).is_some() { &["resource"] } else { &[] };
@@ -227,7 +225,7 @@ fn check_coming(env: &mut Environment<'_>, id: &str) -> bool {
     false
 }
 
-/// Nothing may come twice.
+/// Reports duplicate ids in `added`.
 fn check_unique(env: &mut Environment<'_>, coming: &[&str]) {
     let mut twice: Vec<String> = coming
         .iter()
@@ -241,7 +239,8 @@ fn check_unique(env: &mut Environment<'_>, coming: &[&str]) {
     }
 }
 
-/// What is in the group already can only be moved inside it.
+/// Reports resources that are already in the group, unless `place` moves them next to another
+/// member.
 fn check_members(env: &mut Environment<'_>, group: &str, place: &Place, coming: &[&str]) {
     let inside: Vec<String> = coming
         .iter()
@@ -253,7 +252,8 @@ fn check_members(env: &mut Environment<'_>, group: &str, place: &Place, coming: 
     }
 }
 
-/// Takes a resource out of wherever it is; a group, clone or bundle that becomes empty goes too.
+/// Removes a resource from its parent and returns it. Also removes a group or clone that becomes
+/// empty.
 pub fn take(cib: &mut Element, id: &str) -> Option<Arc<Element>> {
     let holder = parent(cib, id).and_then(Element::id).map(str::to_owned);
     match holder {
@@ -270,10 +270,8 @@ pub fn take(cib: &mut Element, id: &str) -> Option<Arc<Element>> {
     }
 }
 
-/// Takes resources out of a group, or all of them, and dissolves a group without members.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Takes `resources` out of a group, or all members if the list is empty. Deletes the group if it
+/// becomes empty.
 pub fn ungroup(env: &mut Environment<'_>, group: &str, resources: &[String]) -> Outcome {
     let Some(element) = find(&env.cib, group).filter(|e| e.name() == "group") else {
         return Err(Failed::because(Message::GroupNotFound { group: group.into() }));
@@ -294,7 +292,8 @@ pub fn ungroup(env: &mut Environment<'_>, group: &str, resources: &[String]) -> 
     let all = going.len() == inside.len();
     let clone = parent(&env.cib, group).filter(|holder| super::is_clone(holder));
     if let Some(clone) = clone.and_then(Element::id).filter(|_| all).map(str::to_owned) {
-        // of several members none can have the clone for itself
+        // A clone holds only one resource, so a cloned group with several members cannot be
+        // dissolved.
         let [only] = inside.as_slice() else {
             return Err(Failed::because(Message::CannotEmptyClonedGroup));
         };
@@ -319,7 +318,7 @@ pub fn ungroup(env: &mut Environment<'_>, group: &str, resources: &[String]) -> 
     Ok(())
 }
 
-/// Puts the only member of a cloned group into the clone instead of the group.
+/// Replaces a cloned group with its only member.
 fn replace_by_member(cib: &mut Element, clone: &str, group: &str, member: &str) {
     let taken = find_mut(cib, group).and_then(|g| g.remove_child(|e| e.id() == Some(member)));
     if let (Some(taken), Some(clone)) = (taken, find_mut(cib, clone)) {
@@ -334,8 +333,8 @@ fn tell_forgotten(env: &mut Environment<'_>, id: &str) {
     }
 }
 
-/// Removes constraints, permissions and references of something that is gone, and of the tags that were only
-/// about it; returns what there is to be said of it.
+/// Removes all references to a deleted element from constraints, ACLs and tags. Also removes tags
+/// that become empty. Returns messages about the removals.
 pub(super) fn forget(env: &mut Environment<'_>, id: &str) -> Vec<Message> {
     let mut messages: Vec<Message> =
         remove_from_tags(env, id).iter().flat_map(|tag| forget(env, tag)).collect();
@@ -379,7 +378,7 @@ pub(super) fn forget(env: &mut Environment<'_>, id: &str) -> Vec<Message> {
     messages
 }
 
-/// Takes something out of all tags; returns the tags that were only about it, and are gone.
+/// Removes `id` from all tags. Deletes the tags that become empty, and returns their ids.
 fn remove_from_tags(env: &mut Environment<'_>, id: &str) -> Vec<String> {
     if env.peek("tags").is_none() {
         return Vec::new();

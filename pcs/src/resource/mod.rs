@@ -1,4 +1,4 @@
-//! Resources: finding them in the document, and the commands about them.
+//! Resource lookup in the CIB, and the resource commands.
 
 pub mod ban;
 pub mod bundle;
@@ -26,17 +26,17 @@ use crate::options;
 use crate::references;
 use crate::report::{Failed, Outcome, Report};
 
-/// Says whether an element is a clone, of the present or the old kind.
+/// Returns `true` for a `clone` or a legacy `master` element.
 pub fn is_clone(element: &Element) -> bool {
     matches!(element.name(), "clone" | "master")
 }
 
-/// Says whether an element is a fence device.
+/// Returns `true` if the element is a fence device.
 pub fn is_stonith(element: &Element) -> bool {
     element.name() == "primitive" && element.get("class") == Some("stonith")
 }
 
-/// Returns the name people call this kind of resource by.
+/// Returns the name of a resource's kind for messages.
 pub fn kind(element: &Element) -> &str {
     match element.name() {
         "primitive" => "resource",
@@ -45,7 +45,7 @@ pub fn kind(element: &Element) -> &str {
     }
 }
 
-/// Finds a resource by its id.
+/// Finds a resource by id.
 pub fn find<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
     find_in(cib.at(&["configuration", "resources"])?, id)
 }
@@ -54,13 +54,14 @@ fn find_in<'a>(within: &'a Element, id: &str) -> Option<&'a Element> {
     members(within).find_map(|e| if e.id() == Some(id) { Some(e) } else { find_in(e, id) })
 }
 
-/// Finds a resource by its id for changing.
+/// Finds a resource by id and returns a mutable reference.
 pub fn find_mut<'a>(cib: &'a mut Element, id: &str) -> Option<&'a mut Element> {
     find(cib, id)?;
     cib.at_mut(&["configuration", "resources"])?.find_id_mut(id)
 }
 
-/// Returns a resource with what it takes from its template, and from other resources, to be read.
+/// Returns a resource with its template and `id-ref` references resolved. The result is for reading
+/// only.
 pub fn whole<'a>(cib: &Element, resource: &'a Element) -> Cow<'a, Element> {
     if resource.get("template").is_none() {
         return references::resolved(cib, resource);
@@ -69,7 +70,7 @@ pub fn whole<'a>(cib: &Element, resource: &'a Element) -> Cow<'a, Element> {
     Cow::Owned(references::resolved(cib, &merged).into_owned())
 }
 
-/// Names the ids of all resources.
+/// Returns the ids of all resources.
 pub fn all_ids(cib: &Element) -> Vec<&str> {
     cib.at(&["configuration", "resources"])
         .into_iter()
@@ -79,7 +80,7 @@ pub fn all_ids(cib: &Element) -> Vec<&str> {
         .collect()
 }
 
-/// Makes the message that an element is not there, or is something else.
+/// Creates the message that `id` does not exist or is not of an `expected` kind.
 pub fn not_found(cib: &Element, id: &str, expected: &[&str]) -> Message {
     let kinds: Vec<String> = expected.iter().map(|kind| (*kind).to_owned()).collect();
     let here = cib.at(&["configuration"]).and_then(|c| c.find_id(id));
@@ -89,8 +90,10 @@ pub fn not_found(cib: &Element, id: &str, expected: &[&str]) -> Message {
     Message::IdNotFound { id: id.into(), kinds, near: near(cib, id) }
 }
 
-/// Says which resource somebody meant who wrote this id. An id that is no more like one than
-/// another is taken for the agent's name: `vip` for an address, when there is only one.
+/// Suggests a resource for a mistyped id.
+///
+/// If no id is similar, matches `id` against agent types. For example, `vip` suggests the only IP
+/// address resource.
 pub fn near(cib: &Element, id: &str) -> Option<String> {
     let ids = all_ids(cib);
     options::nearest(id, ids.iter().copied()).or_else(|| {
@@ -109,22 +112,24 @@ pub fn near(cib: &Element, id: &str) -> Option<String> {
     })
 }
 
-/// Says whether an agent is one of our own: they object only to what would not start.
+/// Returns `true` for Systole's own agents, whose validation fails only if the resource could not
+/// start.
 fn is_ours(agent: &AgentName) -> bool {
     agent.provider.as_deref() == Some("systole")
 }
 
-/// Whose parameters an agent looks at.
+/// The state of the resource whose parameters an agent validates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Subject {
-    /// A resource that is created.
+    /// A resource that is being created.
     New,
-    /// One that is changed.
+    /// A resource that is being updated.
     Existing,
 }
 
 impl Environment<'_> {
-    /// Finds the id of a resource of some kinds or reports that there is none.
+    /// Returns a copy of resource `id` if its element name is in `names`. Otherwise reports an
+    /// error.
     pub fn expect_resource(&mut self, id: &str, names: &[&str], kinds: &[&str]) -> Option<Element> {
         let found = find(&self.cib, id).filter(|e| names.contains(&e.name())).cloned();
         if found.is_none() {
@@ -134,8 +139,8 @@ impl Environment<'_> {
         found
     }
 
-    /// Tells what an agent says of parameters: with `strict` an objection is an error which `force` overrides, else all
-    /// is a warning.
+    /// Reports the result of an agent's validation. With `strict`, a failure is a forceable error,
+    /// and otherwise a warning. Systole's own agents are usually treated as strict.
     pub(crate) fn report_validation(
         &mut self,
         subject: Subject,
@@ -152,7 +157,8 @@ impl Environment<'_> {
         let message = Message::AgentValidation { agent: agent.to_string(), output };
         let strict = match is_ours(agent) {
             true if is_installed => true,
-            // a file may be for other hosts, and what is there already may run on others
+            // Missing software on this host is not always an error: a CIB file may be for other
+            // hosts, and an existing resource may run on other nodes.
             true => subject == Subject::New && (strict || self.live),
             false => strict,
         };
@@ -166,23 +172,24 @@ impl Environment<'_> {
         self.warn(message);
     }
 
-    /// Asks an agent about parameters; nothing when nobody can ask it.
+    /// Runs an agent's own validation. Returns `None` if the validation cannot be run.
     pub(crate) fn validation(
         &self,
         agent: &AgentName,
         parameters: &[(String, String)],
     ) -> Option<Validation> {
-        // the cluster connects to remote nodes by itself; their agent only describes that
+        // The cluster implements remote connections itself, so their agent provides only metadata.
         self.agents.validate(agent, parameters).filter(|_| !agent.is_remote())
     }
 }
 
-/// Tells whether an agent objects to parameters. It does not when only this host lacks what our own agent needs.
+/// Returns `true` if the agent rejected the parameters. For Systole's own agents, missing software
+/// on this host does not count.
 pub(crate) fn objects(agent: &AgentName, validation: &Validation) -> bool {
     !validation.valid && (validation.is_installed || !is_ours(agent))
 }
 
-/// Fails because a resource is not there.
+/// Returns the error for a missing resource.
 pub fn missing<T>(cib: &Element, id: &str, kinds: &[&str]) -> Outcome<T> {
     Err(Failed::because(not_found(cib, id, kinds)))
 }

@@ -1,7 +1,7 @@
-//! What a resource has to do with others: what it is in, what is in it, what it is ordered with.
+//! Builds the tree of a resource's relations: its parent, its members and its order constraints.
 //!
-//! The tree is built breadth first, so that everything is shown where it is nearest; a second
-//! place only says that it is shown elsewhere.
+//! The tree is built breadth first, so each item is expanded at its shallowest position. Later
+//! occurrences are marked "displayed elsewhere".
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::{find, members, parent};
 
-/// A place in the tree.
+/// A resource or a relation in the tree.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Node {
     title: String,
@@ -36,7 +36,7 @@ struct Place {
     elsewhere: bool,
 }
 
-/// Builds the tree of what a resource has to do with others.
+/// Builds the relation tree of resource `id`.
 pub fn tree(cib: &Element, id: &str) -> Node {
     let root = Key::Resource(id.to_owned());
     let mut places =
@@ -53,7 +53,7 @@ pub fn tree(cib: &Element, id: &str) -> Node {
         let next: Vec<Key> = match &places[at].key {
             Key::Resource(id) => relations(cib, id)
                 .into_iter()
-                // a relation only with what we come from says nothing new
+                // Skip relations that only lead back to ancestors in the tree.
                 .filter(|r| ends(cib, r).iter().any(|end| !path.contains(end)))
                 .collect(),
             relation => ends(cib, relation),
@@ -139,7 +139,7 @@ fn relations(cib: &Element, id: &str) -> Vec<Key> {
     all
 }
 
-/// Returns the resources a relation is between.
+/// Returns the resources that a relation connects.
 fn ends(cib: &Element, relation: &Key) -> Vec<Key> {
     let mut ids: Vec<String> = match relation {
         Key::Resource(_) => Vec::new(),
@@ -169,7 +169,7 @@ fn options(element: &Element, hidden: &[&str]) -> String {
     words.join(" ")
 }
 
-/// Returns what more there is to say about a relation.
+/// Returns the detail lines of a relation.
 fn remarks(cib: &Element, key: &Key) -> Vec<String> {
     match key {
         Key::Inner(id) => find(cib, id)
@@ -217,7 +217,7 @@ fn remarks(cib: &Element, key: &Key) -> Vec<String> {
 }
 
 impl Node {
-    /// Draws the tree.
+    /// Renders the tree as lines of text.
     pub fn lines(&self, full: bool) -> Vec<String> {
         let mut lines = vec![self.label(full)];
         self.draw(full, "", &mut lines);

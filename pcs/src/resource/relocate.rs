@@ -1,4 +1,4 @@
-//! Relocating: moving resources to where they would be if they did not stick to where they are.
+//! Moves resources to the nodes that they would prefer without stickiness.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,30 +9,30 @@ use serde::Serialize;
 
 use super::{find, is_clone};
 
-/// What our constraints' ids begin with.
+/// The id prefix of the temporary relocation constraints.
 const PREFIX: &str = "pcs-relocate-";
 
-/// Where a resource is and where it would rather be.
+/// The current and the optimal location of a resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Preference {
-    /// The resource: a primitive, a group, or the promoted instance of a clone.
+    /// The id of a primitive, a group or a promotable clone.
     pub resource: String,
-    /// It is about the promoted instance.
+    /// `true` if the locations are those of the clone's promoted instance.
     pub promoted: bool,
-    /// Where it is.
+    /// The nodes on which the resource is active.
     pub current: Vec<String>,
-    /// Where it would be without stickiness; none when it would run nowhere.
+    /// The node chosen without stickiness, or `None` if the resource could not run anywhere.
     pub optimal: Option<String>,
 }
 
 impl Preference {
-    /// Says whether there is anything to move.
+    /// Returns `true` if the resource is not on its optimal node.
     pub fn is_elsewhere(&self) -> bool {
         self.optimal.as_ref().is_some_and(|optimal| self.current != [optimal.clone()])
     }
 }
 
-/// Takes all stickiness out of a document.
+/// Returns a copy of the CIB without any stickiness.
 fn without_stickiness(cib: &Element) -> Element {
     fn strip(element: &mut Element) {
         element.retain_children(|child| {
@@ -48,7 +48,7 @@ fn without_stickiness(cib: &Element) -> Element {
             strip(section);
         }
     }
-    // clones have some unless they are told otherwise
+    // Clones have a non-zero default stickiness, so set it to 0 explicitly.
     let set = Element::new("meta_attributes").with("id", "pcs-relocate-defaults").with_child(
         Element::new("nvpair")
             .with("id", "pcs-relocate-defaults-resource-stickiness")
@@ -59,21 +59,22 @@ fn without_stickiness(cib: &Element) -> Element {
     free
 }
 
-/// The outermost resource that is placed as one: a group, or a promotable clone.
+/// Returns the outermost group or clone that contains the resource, or else the resource itself.
+/// Returns `None` inside a bundle.
 fn unit<'a>(cib: &Element, explanation: &'a Explanation) -> Option<&'a str> {
     let mut unit = explanation.resource.as_str();
     for holder in &explanation.inside {
         match find(cib, holder) {
             Some(element) if element.name() == "group" || is_clone(element) => unit = holder,
             Some(_) => return None,
-            // an instance of a cloned group
+            // An instance of a cloned group has no element in the configuration.
             None => {}
         }
     }
     Some(unit)
 }
 
-/// Works out where resources would be without stickiness: those named, or all.
+/// Computes the optimal nodes of the `wanted` resources, or of all resources if the list is empty.
 pub fn preferences(
     cib: &Element,
     wanted: &[String],
@@ -118,7 +119,7 @@ pub fn constraint_id(preference: &Preference) -> String {
     format!("{PREFIX}{}", preference.resource)
 }
 
-/// Makes resources go where they would rather be.
+/// Adds location constraints that move resources to their optimal nodes.
 pub fn constrain(cib: &mut Element, preferences: &[Preference]) {
     for preference in preferences.iter().filter(|preference| preference.is_elsewhere()) {
         let Some(node) = &preference.optimal else { continue };
@@ -137,7 +138,7 @@ pub fn constrain(cib: &mut Element, preferences: &[Preference]) {
     }
 }
 
-/// Takes all constraints of [`constrain`] back.
+/// Removes all constraints added by [`constrain`].
 pub fn clear(cib: &mut Element) {
     if let Some(constraints) = cib.at_mut(&["configuration", "constraints"]) {
         constraints.retain_children(|constraint| {
@@ -153,7 +154,7 @@ mod tests {
 
     use super::*;
 
-    /// `web` sticks to the second node and would rather be on the first.
+    /// A CIB in which `web` prefers the first node, but stickiness keeps it on the second.
     const STUCK: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="p">
         <nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
         <nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes>

@@ -1,4 +1,4 @@
-//! Disabling resources only if that does nothing to others.
+//! Checks that disabling resources does not affect other resources.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use crate::message::Message;
 use crate::plan::Stage;
 use crate::report::{Outcome, Report};
 
-/// Returns what is in resources, themselves included.
+/// Returns the ids of the resources and all their descendants.
 fn family(cib: &Element, ids: &[String]) -> BTreeSet<String> {
     ids.iter()
         .filter_map(|id| find(cib, id))
@@ -20,8 +20,8 @@ fn family(cib: &Element, ids: &[String]) -> BTreeSet<String> {
         .collect()
 }
 
-/// Returns the resources beside those to disable that a plan does something to: anything, or with
-/// `strict` off only what keeps them from running or being promoted.
+/// Returns the other resources that disabling would affect. If `strict` is `false`, only stops,
+/// demotions and fencing count.
 pub fn affected(cib: &Element, disabled: &[String], stage: &Stage, strict: bool) -> Vec<String> {
     let family = family(cib, disabled);
     let known: BTreeSet<&str> = super::all_ids(cib).into_iter().collect();
@@ -43,10 +43,7 @@ pub fn affected(cib: &Element, disabled: &[String], stage: &Stage, strict: bool)
     all.into_iter().collect()
 }
 
-/// Refuses to disable resources when others are affected.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Returns an error if `affected` is not empty.
 pub fn check(env: &mut Environment<'_>, disabled: &[String], affected: &[String]) -> Outcome {
     if !affected.is_empty() {
         env.report(Report::error(Message::DisableAffectsOthers {
@@ -61,7 +58,7 @@ pub fn check(env: &mut Environment<'_>, disabled: &[String], affected: &[String]
 mod tests {
     use model::WallTime;
 
-    /// `web` needs `db`; `other` only has to be elsewhere than `db`.
+    /// A CIB in which `web` depends on `db`, and `other` only avoids the node of `db`.
     const CLUSTER: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="p">
         <nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
         <nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes>

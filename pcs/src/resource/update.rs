@@ -1,4 +1,4 @@
-//! Changing parameters, meta attributes, operations and utilization of resources.
+//! Updates the parameters, meta attributes, operations and utilization of resources.
 
 use cib::{Content, Element};
 
@@ -16,20 +16,18 @@ use crate::options;
 use crate::references;
 use crate::report::{Failed, Outcome};
 
-/// What is to be changed.
+/// The changes to make to a resource.
 #[derive(Clone, Debug, Default)]
 pub struct Request {
-    /// The resource.
     pub id: String,
-    /// Parameters; an empty value takes one away.
+    /// The instance attributes. An empty value removes the attribute.
     pub parameters: Pairs,
-    /// Meta attributes; an empty value takes one away.
+    /// The meta attributes. An empty value removes the attribute.
     pub meta: Pairs,
-    /// Operations.
     pub operations: Vec<Pairs>,
-    /// Whether the agent itself is to check the parameters.
+    /// `true` if a failed validation by the agent is an error rather than a warning.
     pub agent_validation: bool,
-    /// Whether what can be overridden is.
+    /// `true` to turn forceable errors into warnings.
     pub force: bool,
 }
 
@@ -37,10 +35,7 @@ fn said(env: &Environment<'_>) -> Outcome {
     if env.has_errors() { Err(Failed::Said) } else { Ok(()) }
 }
 
-/// Changes a resource or a fence device.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Updates a resource or a fence device.
 pub fn update(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let found = find(&env.cib, &request.id).cloned();
     let Some(element) = found.filter(|e| e.name() == "primitive" || is_clone(e)) else {
@@ -75,7 +70,7 @@ pub fn update(env: &mut Environment<'_>, request: &Request) -> Outcome {
     nvset::update(&mut env.cib, &request.id, "instance_attributes", &request.parameters);
     nvset::update(&mut env.cib, &request.id, "meta_attributes", &request.meta);
     if let Some(resource) = find_mut(&mut env.cib, &request.id) {
-        // pcs writes the list whatever is changed, even if nothing is in it
+        // Like the original pcs, always create the `operations` element, even if it stays empty.
         list_of_operations(resource);
     }
     for operation in &request.operations {
@@ -83,7 +78,7 @@ pub fn update(env: &mut Environment<'_>, request: &Request) -> Outcome {
             Some(word) if word.contains('=') => {
                 return Err(Failed::because(Message::NotAnAction { word: word.into() }));
             }
-            // nothing is said of it
+            // An operation without options changes nothing.
             _ if operation.len() < 2 => continue,
             _ => {}
         }
@@ -102,7 +97,7 @@ fn check_parameters(
     let Some(metadata) = env.load_agent(agent, request.force) else { return };
     let given: Pairs =
         request.parameters.iter().filter(|(_, value)| !value.is_empty()).cloned().collect();
-    // one that the agent doesn't know takes force to be taken away, too
+    // Removing a parameter that the agent does not define also requires `--force`.
     check_names(env, &metadata, &request.parameters, kind, request.force);
     let before: Pairs = element
         .children_named("instance_attributes")
@@ -121,12 +116,13 @@ fn check_parameters(
     if env.has_errors() {
         return;
     }
-    // what was wrong before is not the fault of this change, and must not be in its way
+    // If the parameters were already invalid, only warn, so that the old problem does not block
+    // this update.
     let validation = match env.validation(agent, &before) {
         Some(former) if super::objects(agent, &former) => {
             return env.warn(Message::MisconfiguredBefore { output: former.output });
         }
-        // an agent takes longer than the rest of the command
+        // Reuse the result, because running the agent is the slowest part of the command.
         former if after == before => former,
         Some(_) | None => env.validation(agent, &after),
     };
@@ -141,17 +137,18 @@ fn operations_of<'a>(cib: &'a Element, id: &str) -> Vec<&'a Element> {
         .unwrap_or_default()
 }
 
-/// Returns how deep a monitor looks, if it says so.
+/// Returns the `OCF_CHECK_LEVEL` of an operation, if it is set.
 fn level_of(operation: &Element) -> Option<&str> {
     nvset::value(operation, "instance_attributes", "OCF_CHECK_LEVEL")
 }
 
-/// Returns the role an operation is for under its name of today, whatever the schema calls it.
+/// Returns the role of an operation, translating deprecated role names.
 fn role_of(operation: &Element) -> String {
     constraint::role(operation.get("role").unwrap_or("Started")).0
 }
 
-/// Puts an operation in the place of the first one of that name and role; beside the others when there is none.
+/// Replaces the first operation with the same name and role, or appends the operation if there is
+/// none.
 fn replace_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: bool) -> Outcome {
     env.require_schema_for(std::slice::from_ref(typed), Message::ClusterCibUpgraded);
     references::write_out(&mut env.cib, id);
@@ -165,7 +162,7 @@ fn replace_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: 
     }
     let role = nvset::get(typed, "role");
     let interval = nvset::get(&operation, "interval").and_then(options::seconds);
-    // one without a role is replaced only by another one without
+    // An operation without a role only matches another without a role.
     let has_role = |o: &Element| o.get("role").map(|_| role_of(o)).as_deref() == role;
     let replaced = operations_of(&env.cib, id)
         .into_iter()
@@ -187,7 +184,8 @@ fn replace_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: 
     Ok(())
 }
 
-/// Builds an operation of a resource that is there. Its level has ids of its own making.
+/// Builds an operation for an existing resource. The `OCF_CHECK_LEVEL` elements get different ids
+/// than in a new resource.
 fn build_operation(cib: &Element, id: &str, operation: &Pairs) -> Element {
     let mut new = operations::build(cib, id, operation, &mut Vec::new());
     let own_id = new.id().unwrap_or_default().to_owned();
@@ -202,7 +200,7 @@ fn build_operation(cib: &Element, id: &str, operation: &Pairs) -> Element {
     new
 }
 
-/// Refuses an id that is none, or that something else has than the operation that goes.
+/// Rejects an operation id that is malformed, or in use by anything but the `replaced` operation.
 fn check_operation_id(env: &Environment<'_>, operation: &Pairs, replaced: Option<&str>) -> Outcome {
     let Some(id) = nvset::get(operation, "id").filter(|id| replaced != Some(id)) else {
         return Ok(());
@@ -216,7 +214,8 @@ fn check_operation_id(env: &Environment<'_>, operation: &Pairs, replaced: Option
     Ok(())
 }
 
-/// Checks an operation as it was typed; an agent that is not installed allows every action.
+/// Validates an operation given by the user. If the agent is not installed, any action name is
+/// accepted.
 fn check_typed_operation(
     env: &mut Environment<'_>,
     agent: Option<AgentName>,
@@ -228,7 +227,7 @@ fn check_typed_operation(
     said(env)
 }
 
-/// Refuses an operation that the resource has with the same interval already.
+/// Rejects an operation if the resource already has one with the same name and interval.
 fn check_interval(
     env: &Environment<'_>,
     id: &str,
@@ -253,7 +252,7 @@ fn check_interval(
     }))
 }
 
-/// Returns the list of a resource's operations, made when it is missing.
+/// Returns the `operations` element of a resource, creating it if necessary.
 fn list_of_operations(resource: &mut Element) -> &mut Element {
     if resource.child("operations").is_none() {
         let at = resource
@@ -266,7 +265,7 @@ fn list_of_operations(resource: &mut Element) -> &mut Element {
     resource.child_or_insert("operations")
 }
 
-/// Adds an operation at this place in the list; behind the others when none is named.
+/// Inserts an operation at index `at`, or at the end if `at` is `None`.
 fn push_operation(env: &mut Environment<'_>, id: &str, operation: Element, at: Option<usize>) {
     let Some(resource) = find_mut(&mut env.cib, id) else { return };
     let list = list_of_operations(resource);
@@ -276,10 +275,7 @@ fn push_operation(env: &mut Environment<'_>, id: &str, operation: Element, at: O
     }
 }
 
-/// Changes meta attributes of any resource.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Updates the meta attributes of any kind of resource.
 pub fn meta(env: &mut Environment<'_>, id: &str, pairs: &Pairs, force: bool) -> Outcome {
     let Some(element) = find(&env.cib, id).cloned() else {
         let near = super::near(&env.cib, id);
@@ -307,7 +303,7 @@ pub fn meta(env: &mut Environment<'_>, id: &str, pairs: &Pairs, force: bool) -> 
     Ok(())
 }
 
-/// Makes a `<master>` of old the promotable clone that it is, so that its meta attributes tell all of it.
+/// Converts a legacy `<master>` element into a `<clone>` with `promotable=true`.
 fn rename_master(env: &mut Environment<'_>, id: &str) {
     let Some(element) = find_mut(&mut env.cib, id).filter(|e| e.name() == "master") else { return };
     element.rename("clone");
@@ -317,7 +313,8 @@ fn rename_master(env: &mut Environment<'_>, id: &str) {
     }
 }
 
-/// To make a guest node, or to give it another name, takes more than a meta attribute.
+/// Requires `--force` to add, change or remove `remote-node`, because guest nodes have their own
+/// commands.
 fn check_guest_name(env: &mut Environment<'_>, element: &Element, pairs: &Pairs, force: bool) {
     let old = nvset::value(element, "meta_attributes", "remote-node");
     match nvset::get(pairs, "remote-node") {
@@ -330,7 +327,8 @@ fn check_guest_name(env: &mut Environment<'_>, element: &Element, pairs: &Pairs,
     }
 }
 
-/// A guest node is more than a meta attribute.
+/// Requires `--force` to change `remote-node` or a guest node's `remote-addr`, because guest nodes
+/// have their own commands.
 fn check_guest(env: &mut Environment<'_>, element: &Element, pairs: &Pairs, force: bool) {
     let changed = |name: &str| {
         let new = nvset::get(pairs, name)?;
@@ -353,7 +351,7 @@ fn check_guest(env: &mut Environment<'_>, element: &Element, pairs: &Pairs, forc
     }
 }
 
-/// Writes an operation as it is listed in messages.
+/// Formats an operation for error messages.
 fn listed(operation: &Element) -> String {
     let mut options: Vec<String> = operation
         .attributes()
@@ -367,10 +365,7 @@ fn listed(operation: &Element) -> String {
     format!("{} ({})", words.join(" "), operation.id().unwrap_or_default())
 }
 
-/// Adds an operation.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Adds an operation to a resource.
 pub fn add_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: bool) -> Outcome {
     let Some(element) = find(&env.cib, id).filter(|e| e.name() == "primitive").cloned() else {
         let near = super::near(&env.cib, id);
@@ -418,10 +413,8 @@ pub fn add_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: 
     Ok(())
 }
 
-/// Deletes operations of a resource: those of a name, or the one with all these options.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Deletes a resource's operations. If `typed` holds only a name, deletes all operations with that
+/// name. Otherwise the options must match exactly.
 pub fn delete_operation(
     env: &mut Environment<'_>,
     id: &str,
@@ -452,10 +445,7 @@ pub fn delete_operation(
     Ok(())
 }
 
-/// Deletes an operation by its id.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Deletes an operation by id.
 pub fn delete_operation_by_id(env: &mut Environment<'_>, operation: &str) -> Outcome {
     let holder = super::primitives(&env.cib)
         .find(|p| {
@@ -473,10 +463,7 @@ pub fn delete_operation_by_id(env: &mut Environment<'_>, operation: &str) -> Out
     Ok(())
 }
 
-/// Changes what an element (a resource or a node) uses or offers; values are whole numbers.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Updates the utilization of a resource or node. The values must be integers.
 pub fn utilization(env: &mut Environment<'_>, owner: &str, set_id: &str, pairs: &Pairs) -> Outcome {
     for (name, value) in pairs {
         if !value.is_empty() && value.parse::<i64>().is_err() {
@@ -505,7 +492,7 @@ mod tests {
     use crate::environment::Environment;
     use crate::metadata::{AgentMetadata, AgentSource, NoMetadata, Parameter, Validation};
 
-    /// A host whose agents object to everything.
+    /// An agent source whose agents reject all parameters.
     #[derive(Debug)]
     struct Host {
         is_installed: bool,

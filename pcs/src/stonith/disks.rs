@@ -1,14 +1,14 @@
-//! The disks of a fence device that cuts nodes off from shared storage.
+//! Edits the disk list of a fence device that revokes access to shared storage.
 
 use std::collections::BTreeSet;
 
 /// The agents whose parameter `devices` lists the disks.
 pub const AGENTS: [&str; 2] = ["fence_scsi", "fence_mpath"];
 
-/// The parameter with the disks, divided by commas.
+/// The parameter that holds the comma-separated list of disks.
 pub const PARAMETER: &str = "devices";
 
-/// What is wanted of the disks of a device.
+/// A requested change to a device's disks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Change {
     set: Vec<String>,
@@ -19,14 +19,15 @@ pub struct Change {
 /// The disks of a device after a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Changed {
-    /// All of them.
+    /// The complete list of disks.
     pub all: Vec<String>,
-    /// Those that were not there before.
+    /// The disks that the change adds.
     pub new: Vec<String>,
 }
 
 impl Change {
-    /// Reads `set DISK...`, or `add DISK...` and `delete DISK...` in any order; none for anything else.
+    /// Parses either `set DISK...`, or `add DISK...` and `delete DISK...` in any order. Returns
+    /// `None` for anything else.
     pub fn read(words: &[String]) -> Option<Self> {
         let mut change = Self::default();
         let mut rest = words;
@@ -51,7 +52,7 @@ impl Change {
         (edits == change.set.is_empty()).then_some(change)
     }
 
-    /// Applies it to the disks that a device has, in the order of the alphabet.
+    /// Applies the change to the comma-separated list `before`. The resulting lists are sorted.
     pub fn apply(&self, before: &str) -> Changed {
         let before: BTreeSet<&str> =
             before.split(',').map(str::trim).filter(|disk| !disk.is_empty()).collect();
@@ -84,7 +85,7 @@ mod tests {
         assert_eq!(after("add /dev/c"), ("/dev/a /dev/b /dev/c".into(), "/dev/c".into()));
         assert_eq!(after("remove /dev/a add /dev/c"), ("/dev/b /dev/c".into(), "/dev/c".into()));
         assert_eq!(after("delete /dev/a /dev/b"), (String::new(), String::new()));
-        // a second time nothing is new
+        // Adding an existing disk changes nothing.
         assert_eq!(after("add /dev/a"), ("/dev/a /dev/b".into(), String::new()));
     }
 

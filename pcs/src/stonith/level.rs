@@ -1,4 +1,5 @@
-//! Fencing levels: which devices fence which node, and in which order they are tried.
+//! Fencing levels, which define the devices that fence a node and the order in which they are
+//! tried.
 
 use cib::Element;
 use serde::Serialize;
@@ -10,66 +11,55 @@ use crate::options::{self, Wanted};
 use crate::report::Outcome;
 use crate::resource;
 
-/// Whom a level is for.
+/// The nodes that a fencing level applies to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// A node.
+    /// A node name.
     Node(String),
-    /// Nodes whose names match.
+    /// A regular expression that matches node names.
     Pattern(String),
-    /// Nodes with an attribute of a value.
+    /// The name and value of a node attribute.
     Attribute(String, String),
 }
 
-/// A level for a node.
+/// A fencing level for one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NodeLevel {
-    /// The level's id.
     pub id: String,
-    /// The node.
+    /// The node name.
     pub target: String,
-    /// Its place in the order.
+    /// The level number. Lower levels are tried first.
     pub index: u64,
-    /// Its devices.
     pub devices: Vec<String>,
 }
 
-/// A level for nodes whose names match.
+/// A fencing level for the nodes whose names match a pattern.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PatternLevel {
-    /// The level's id.
     pub id: String,
-    /// The regular expression.
+    /// The regular expression for node names.
     pub target_pattern: String,
-    /// Its place in the order.
+    /// The level number. Lower levels are tried first.
     pub index: u64,
-    /// Its devices.
     pub devices: Vec<String>,
 }
 
-/// A level for nodes with an attribute.
+/// A fencing level for the nodes that have a given attribute value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct AttributeLevel {
-    /// The level's id.
     pub id: String,
-    /// The attribute.
     pub target_attribute: String,
-    /// Its value.
     pub target_value: String,
-    /// Its place in the order.
+    /// The level number. Lower levels are tried first.
     pub index: u64,
-    /// Its devices.
     pub devices: Vec<String>,
 }
 
-/// All levels.
+/// All fencing levels, grouped by the kind of target.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Levels {
-    /// For nodes by name.
     pub target_node: Vec<NodeLevel>,
-    /// For nodes by pattern.
     pub target_regex: Vec<PatternLevel>,
-    /// For nodes by attribute.
     pub target_attribute: Vec<AttributeLevel>,
 }
 
@@ -90,7 +80,7 @@ fn devices(level: &Element) -> Vec<String> {
 }
 
 impl Levels {
-    /// Reads the levels of a document.
+    /// Reads the fencing levels from the CIB.
     pub fn of(cib: &Element) -> Self {
         let mut all = Self::default();
         for level in levels(cib) {
@@ -143,7 +133,7 @@ impl Target {
     }
 }
 
-/// Returns the number of a level, which may be written with a sign and zeros before it: `7`, `007`.
+/// Parses a level number from 1 to 9. A plus sign and leading zeros are allowed, as in `007`.
 fn index_number(text: &str) -> Option<u8> {
     text.parse().ok().filter(|number| (1..=9).contains(number))
 }
@@ -156,10 +146,7 @@ fn has_index(level: &Element, index: &str) -> bool {
     level.get("index").and_then(index_number) == index_number(index)
 }
 
-/// Adds a level.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Adds a fencing level.
 pub fn add(
     env: &mut Environment<'_>,
     index: &str,
@@ -225,21 +212,17 @@ pub fn add(
     Ok(())
 }
 
-/// What narrows down the levels a command is about.
+/// A filter for fencing levels.
 #[derive(Clone, Debug, Default)]
 pub struct Selection<'a> {
-    /// The number.
+    /// The level number.
     pub index: Option<&'a str>,
-    /// The target.
     pub target: Option<&'a Target>,
-    /// Exactly these devices.
+    /// The exact list of devices. An empty list matches any level.
     pub devices: &'a [String],
 }
 
-/// Removes levels.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Removes the selected fencing levels. If none matches, fails unless `quietly` is set.
 pub fn remove(env: &mut Environment<'_>, selection: &Selection<'_>, quietly: bool) -> Outcome {
     for device in selection.devices {
         env.check_id(device, "stonith id");
@@ -266,10 +249,7 @@ pub fn remove(env: &mut Environment<'_>, selection: &Selection<'_>, quietly: boo
     Ok(())
 }
 
-/// Checks that devices and nodes of all levels exist.
-///
-/// # Errors
-/// The reports or the error say why.
+/// Checks that the devices and nodes of all fencing levels exist.
 pub fn verify(env: &mut Environment<'_>) -> Outcome {
     let known = crate::node::all_names(&env.cib);
     let mut devices: Vec<String> = Vec::new();

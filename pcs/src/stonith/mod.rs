@@ -1,4 +1,4 @@
-//! Fence devices: what is special about them.
+//! Commands specific to fence devices.
 
 pub mod disks;
 pub mod level;

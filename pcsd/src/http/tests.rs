@@ -1,4 +1,4 @@
-//! What a client sees at the two doors, on a host below a temporary root.
+//! Tests of the HTTPS and Unix socket endpoints, with host files in a temporary directory.
 
 use std::time::{Duration, Instant};
 
@@ -16,7 +16,7 @@ struct Host {
     remote: Arc<Remote>,
 }
 
-/// The source of a test's in-memory connection.
+/// Returns a source address for an in-memory test connection.
 fn address(number: u8) -> Source {
     Source::Address([192, 0, 2, number].into())
 }
@@ -33,14 +33,15 @@ impl Host {
         Self { _root: root, paths, remote }
     }
 
-    /// Asks as somebody on the network with a token, or as a user of this host.
+    /// Sends a request as the local user `uid`, or as a network client with `token` if `uid` is
+    /// `None`.
     async fn ask(&self, uid: Option<u32>, token: &str, name: &str, body: &str) -> (u16, String) {
         let request = Request::post(format!("/remote/{name}"))
             .header(COOKIE, format!("CIB_user=root; token={token}"));
         self.send(uid, request, body).await
     }
 
-    /// Asks as root of this host with a client that is not ours.
+    /// Sends a request as local root, imitating a third-party client.
     async fn ask_as_other(&self, name: &str, body: &str) -> (u16, String) {
         let request = Request::post(format!("/remote/{name}")).header(hyper::header::ACCEPT, "*/*");
         self.send(Some(0), request, body).await
@@ -120,7 +121,7 @@ async fn the_password_is_set_by_root_of_this_host_only() {
     let token = host.token().await;
     let (status, text) = host.ask(None, &token, "set_password", "password=other").await;
     assert_eq!(status, 400, "{text}");
-    // A user that is in no group of ours may not even look.
+    // A user outside the permitted groups does not even have read access.
     let nobody = nix::unistd::User::from_name("nobody").unwrap();
     if let Some(nobody) = nobody {
         assert_eq!(host.ask(Some(nobody.uid.as_raw()), "", "status", "").await.0, 403);
@@ -148,7 +149,7 @@ async fn files_make_a_member_and_destroy_unmakes_it() {
     let (_, answer) = host.ask(None, &token, "put_file", &body).await;
     let answer: FilesAnswer = serde_json::from_str(&answer).unwrap();
     assert_eq!(answer.files["c"].code, FileCode::Written);
-    // other clients send it as it is
+    // Third-party clients send the file without base64 encoding.
     let plain = serde_json::json!({"c": {"type": "corosync_conf", "data": conf}}).to_string();
     let body: String =
         form_urlencoded::Serializer::new(String::new()).append_pair("data_json", &plain).finish();
@@ -158,14 +159,14 @@ async fn files_make_a_member_and_destroy_unmakes_it() {
     let (_, body) = host.ask(None, &token, "check_host", "").await;
     assert!(state(body).cluster_configuration_exists);
     assert_eq!(host.ask(None, &token, "get_corosync_conf", "").await, (200, conf.to_owned()));
-    // Its daemons are /bin/false: the start says so, and the host is as before.
+    // The test daemons are `/bin/false`, so the start fails and leaves the host unchanged.
     let (status, text) = host.ask(None, &token, "cluster_start", "").await;
     assert_eq!(status, 400);
     assert!(text.contains("ended with exit status 1"), "{text}");
 
     assert_eq!(host.ask(None, &token, "cluster_enable", "").await.0, 200);
     assert!(host.paths.pcsd_autostart().exists());
-    // a cluster that is restored goes on to start with its hosts
+    // Autostart stays enabled if the cluster is destroyed in order to be restored.
     assert_eq!(host.ask(None, &token, "cluster_destroy", "restores=1").await.0, 200);
     assert!(!host.paths.corosync_conf().exists() && host.paths.pcsd_autostart().exists());
     assert_eq!(host.ask(None, &token, "cluster_destroy", "").await.0, 200);
@@ -182,7 +183,7 @@ async fn known_hosts_are_kept_and_forgotten() {
     assert_eq!(host.ask(Some(0), "", "known_hosts_change", &change(add)).await.0, 200);
     let text = store::read_text(&host.paths.pcsd_known_hosts()).unwrap().unwrap();
     assert!(text.contains("\"n1\""), "{text}");
-    // a list, and the object that other clients send
+    // Both forms are accepted: a list, and the object that third-party clients send.
     for remove in [r#"{"known_hosts_remove":["n1"]}"#, r#"{"known_hosts_remove":{"n1":{}}}"#] {
         assert_eq!(host.ask(Some(0), "", "known_hosts_change", &change(add)).await.0, 200);
         assert_eq!(host.ask(Some(0), "", "known_hosts_change", &change(remove)).await.0, 200);

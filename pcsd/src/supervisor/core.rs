@@ -1,6 +1,7 @@
-//! Decides when the node daemon and the executor are started, restarted and ended.
+//! Decides when to start, restart and stop the node daemon and the executor.
 //!
-//! Sans-io: the shell tells it what happened and when, and carries out the effects it returns.
+//! This state machine does no I/O. The caller passes in events with the current time and carries
+//! out the returned effects.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
@@ -13,15 +14,15 @@ use model::Monotonic;
 pub(crate) enum Daemon {
     /// `systole lrmd`, which runs the agents.
     Executor,
-    /// `systole node`: membership, document, decisions.
+    /// `systole node`, which handles membership, the CIB and scheduling.
     Daemon,
 }
 
 impl Daemon {
-    /// Both, in the order in which they are started.
+    /// Both daemons, in start order.
     pub(crate) const ALL: [Self; 2] = [Self::Executor, Self::Daemon];
 
-    /// Returns the name under which the binary becomes this daemon.
+    /// Returns the `systole` subcommand that runs this daemon.
     pub(crate) fn program(self) -> &'static str {
         match self {
             Self::Executor => "lrmd",
@@ -44,14 +45,15 @@ impl Daemon {
     }
 }
 
-/// How a process ended.
+/// The exit status of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum End {
-    /// It exited with this status.
+    /// The process exited with this code.
     Code(i32),
-    /// A signal killed it.
+    /// The process was killed by this signal.
     Signal(i32),
-    /// It was no child of ours (adopted), so nobody told how.
+    /// The status is not available, for example because the process was adopted and is not a child
+    /// of pcsd.
     Unknown,
 }
 
@@ -65,84 +67,84 @@ impl End {
     }
 }
 
-/// What happened.
+/// An input to the supervisor's state machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Event {
-    /// Somebody wants the cluster to run here.
+    /// A request to start the cluster on this host.
     Start,
-    /// Somebody wants it not to run here; `all`: every node was asked; `force`: at once.
+    /// A request to stop the cluster on this host.
     Stop {
-        /// Every node of the cluster was asked to stop.
+        /// `true` if every node of the cluster is being stopped.
         all: bool,
-        /// Do not wait for an orderly leave.
+        /// `true` to kill the daemons instead of leaving the cluster cleanly.
         force: bool,
     },
-    /// A daemon of an earlier supervisor still runs.
+    /// A daemon that an earlier supervisor started is still running.
     Adopted(Daemon),
-    /// The daemon could not even be started.
+    /// The daemon could not be spawned, for the given reason.
     SpawnFailed(Daemon, String),
-    /// The daemon said it is up.
+    /// The daemon reported that it is ready.
     Ready(Daemon),
-    /// The daemon said why it is about to end.
+    /// The daemon reported a fatal error and is about to exit.
     Failed(Daemon, String),
-    /// The daemon said that it ends on purpose.
+    /// The daemon reported that it is shutting down intentionally.
     Stopping(Daemon),
-    /// The daemon ended; with the last line it left in the log.
+    /// The daemon exited. Includes the last line of its log, if there is one.
     Ended(Daemon, End, Option<String>),
-    /// The node daemon answered the request to leave, or could not be asked.
+    /// The result of the leave request to the node daemon.
     LeaveAnswered(Result<(), String>),
-    /// Time has passed.
+    /// A deadline may have passed.
     Tick,
 }
 
-/// What must be done.
+/// An action that the caller of the state machine must carry out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Effect {
-    /// Start the process.
+    /// Spawn the daemon.
     Spawn(Daemon),
-    /// Ask the process by a signal to end.
+    /// Send SIGTERM to the daemon.
     Terminate(Daemon),
-    /// End the process.
+    /// Send SIGKILL to the daemon.
     Kill(Daemon),
-    /// Ask the node daemon to stop what runs here and to leave.
+    /// Request that the node daemon stop the local resources and leave the cluster.
     AskLeave {
-        /// Every node of the cluster was asked.
+        /// `true` if every node of the cluster is being stopped.
         all: bool,
     },
-    /// Everybody who waits for a start gets this answer.
+    /// Complete all pending start requests with this result.
     StartDone(Result<(), String>),
-    /// Everybody who waits for a stop gets this answer.
+    /// Complete all pending stop requests with this result.
     StopDone(Result<(), String>),
 }
 
-/// Who exits so is not to be restarted (`model::ExitCode::Fatal`).
+/// The exit code (`model::ExitCode::Fatal`) after which a daemon is not restarted.
 const EXIT_FATAL: i32 = 100;
 
-/// Deaths longer ago than this say nothing about the next one.
+/// The period during which a crash counts towards the restart backoff.
 const DEATHS_WINDOW_MS: u64 = 10_000;
-/// So many deaths inside the window are answered at once; after them we back off, so that a
-/// daemon that cannot live does not eat the machine.
+/// The number of crashes within `CRASH_WINDOW_MS` that are followed by an immediate restart.
+/// Further restarts back off, so that a crash loop does not overload the host.
 const DEATHS_AT_ONCE: usize = 3;
 const BACKOFF_FIRST_MS: u64 = 250;
 const BACKOFF_MAX_MS: u64 = 10_000;
-/// Formation takes a second; a node daemon that has not even opened its sockets by then hangs.
+/// The timeout for the daemons to become ready. Startup normally takes about a second.
 const READY_TIMEOUT_MS: u64 = 20_000;
-/// A daemon that has been asked to end and has nothing left to do needs milliseconds.
+/// The time between SIGTERM and SIGKILL. An idle daemon exits within milliseconds.
 const TERMINATE_TIMEOUT_MS: u64 = 30_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
-    /// Not there.
+    /// Not running.
     Absent,
-    /// Started, has not said yet that it is up.
+    /// Spawned, but not ready yet.
     Starting,
-    /// Up.
+    /// Running and ready.
     Up,
-    /// Died too often; comes again at this time.
+    /// Crashed too often, and will be restarted at `until`.
     BackingOff { until: Monotonic },
-    /// Asked to end; killed at this time.
+    /// Signalled to exit, and will be killed at `kill_at`.
     Ending { kill_at: Monotonic },
-    /// Ended for a reason that a restart does not mend.
+    /// Exited with an error that a restart cannot fix.
     GaveUp,
 }
 
@@ -157,9 +159,9 @@ enum Goal {
 struct Child {
     phase: Phase,
     deaths: VecDeque<Monotonic>,
-    /// Why it ended, in its own words.
+    /// The reason for the exit, preferably as reported by the daemon.
     reason: Option<String>,
-    /// It announced an end on purpose.
+    /// `true` if the daemon has announced an intentional shutdown.
     stopping: bool,
 }
 
@@ -176,29 +178,29 @@ impl Child {
     }
 }
 
-/// What a daemon does, for status.
+/// The state of a daemon, for status reports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct DaemonState {
-    /// The process is there.
+    /// `true` if the process exists.
     pub(crate) running: bool,
-    /// It has said that it is up.
+    /// `true` if the daemon has reported that it is ready.
     pub(crate) ready: bool,
-    /// It was told to end, and has not yet.
+    /// `true` if the daemon has been signalled to exit but is still running.
     pub(crate) ending: bool,
-    /// Why it is not there although it should be.
+    /// The reason why the daemon is down although it should be running.
     pub(crate) trouble: Option<String>,
 }
 
-/// The supervisor's decisions.
+/// The supervisor's state machine.
 #[derive(Clone, Debug)]
 pub(crate) struct Core {
     goal: Goal,
     children: [Child; 2],
-    /// Somebody waits for the first start to succeed, until this time.
+    /// The deadline of the pending start request, if there is one.
     starting_until: Option<Monotonic>,
-    /// A start was asked for while the former run still ends.
+    /// `true` if a start was requested while the daemons of the previous run are still exiting.
     start_again: bool,
-    /// The stop in progress does not wait for anything.
+    /// `true` if the stop in progress is forced.
     forced: bool,
 }
 
@@ -209,7 +211,7 @@ impl Default for Core {
 }
 
 impl Core {
-    /// Makes a supervisor of a host on which nothing runs.
+    /// Creates the state for a host on which no daemon is running.
     pub(crate) fn new() -> Self {
         Self {
             goal: Goal::Down,
@@ -220,7 +222,7 @@ impl Core {
         }
     }
 
-    /// Advances by one event and appends what must now be done to `out`.
+    /// Handles one event and appends the resulting effects to `out`.
     pub(crate) fn handle(&mut self, now: Monotonic, event: Event, out: &mut Vec<Effect>) {
         match event {
             Event::Start => self.start(now, out),
@@ -256,7 +258,8 @@ impl Core {
         self.run_timers(now, out);
     }
 
-    /// Brings back what died while nobody watched; called once after the living were adopted.
+    /// Restarts the daemons that exited while pcsd was down. Call this once, after adopting the
+    /// running daemons.
     pub(crate) fn resume(&mut self, out: &mut Vec<Effect>) {
         self.goal = Goal::Up;
         for daemon in Daemon::ALL {
@@ -266,7 +269,7 @@ impl Core {
         }
     }
 
-    /// Returns when `Tick` is wanted next.
+    /// Returns the time at which the next `Tick` is due.
     pub(crate) fn next_deadline(&self) -> Option<Monotonic> {
         let of_children = self.children.iter().filter_map(|child| match child.phase {
             Phase::BackingOff { until } => Some(until),
@@ -276,12 +279,12 @@ impl Core {
         of_children.chain(self.starting_until).min()
     }
 
-    /// Says whether the cluster is meant to run here.
+    /// Returns `true` if the cluster should be running on this host.
     pub(crate) fn wanted(&self) -> bool {
         self.goal == Goal::Up
     }
 
-    /// Returns what a daemon does.
+    /// Returns the state of a daemon.
     pub(crate) fn state(&self, daemon: Daemon) -> DaemonState {
         let child = &self.children[daemon.index()];
         let trouble = match child.phase {
@@ -364,7 +367,8 @@ impl Core {
         }
     }
 
-    /// Ends the executor once the node daemon is gone, and answers once both are.
+    /// Terminates the executor once the node daemon has exited, and completes the stop once both
+    /// have exited.
     fn finish_leaving(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         if self.child(Daemon::Daemon).alive() {
             return;
@@ -405,14 +409,14 @@ impl Core {
             Goal::Leaving => {
                 if daemon == Daemon::Executor && !self.forced && self.child(Daemon::Daemon).alive()
                 {
-                    // The node daemon needs them to stop what runs here.
+                    // The node daemon needs the executor to stop the local resources.
                     self.spawn(daemon, out);
                 } else {
                     self.finish_leaving(now, out);
                 }
             }
             Goal::Up if self.starting_until.is_some() && first_start => {
-                // The first start failed: nothing is left half done.
+                // The initial start failed, so stop the other daemon as well.
                 self.starting_until = None;
                 self.goal = Goal::Down;
                 let other = daemon.other();
@@ -424,7 +428,8 @@ impl Core {
                 out.push(Effect::StartDone(Err(reason)));
             }
             Goal::Up if on_purpose && daemon == Daemon::Daemon => {
-                // It has left in order, whoever asked it to.
+                // The node daemon left cleanly without a stop request through pcsd, so finish the
+                // shutdown.
                 self.goal = Goal::Leaving;
                 self.finish_leaving(now, out);
             }
@@ -433,7 +438,7 @@ impl Core {
         }
     }
 
-    /// Restarts at once, unless it has died too often of late.
+    /// Restarts a daemon immediately, or after a backoff if it has crashed too often recently.
     fn restart(&mut self, now: Monotonic, daemon: Daemon, out: &mut Vec<Effect>) {
         let child = self.child(daemon);
         child.deaths.push_back(now);
@@ -489,7 +494,7 @@ impl Core {
     }
 }
 
-/// Says why a daemon ended when it did not say so itself.
+/// Describes the exit of a daemon that did not report a reason itself.
 fn why(daemon: Daemon, end: End, last_words: Option<String>) -> String {
     let what = format!("'systole {}' {}", daemon.program(), end.text());
     match last_words {

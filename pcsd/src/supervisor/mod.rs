@@ -1,8 +1,8 @@
-//! Starts, watches and ends the cluster's daemons on a host without systemd.
+//! Starts, monitors and stops the cluster daemons on a host without systemd.
 //!
-//! [`core`] decides; this shell waits for commands, ends of processes, what daemons say about
-//! themselves and the clock. Ends arrive as events of the kernel, so a dead node daemon is back within
-//! milliseconds.
+//! [`core`] makes the decisions. This module is the I/O layer, which waits for commands, process
+//! exits, daemon notifications and timers. Exits are not polled, so a crashed node daemon is
+//! restarted within milliseconds.
 
 pub(crate) mod core;
 mod process;
@@ -22,15 +22,16 @@ use self::process::Process;
 pub(crate) use self::process::when_ended;
 use crate::store::{self, StoreError};
 
-/// Commands wait for people, ends for processes; more than this at once is a flood.
+/// The capacity of the input queue. User commands and process exits are rare, so a small queue is
+/// enough.
 const QUEUE_MAX: usize = 64;
 
-/// A status line is a sentence; systemd allows no more either.
+/// The maximum size of an `sd_notify` message, the same as in systemd.
 const NOTE_BYTES_MAX: usize = 4096;
 
 type Answer = Result<(), String>;
 
-/// What arrives at the shell's loop.
+/// A message to the supervisor's event loop.
 #[derive(Debug)]
 enum Input {
     Start(oneshot::Sender<Answer>),
@@ -40,33 +41,34 @@ enum Input {
     LeaveAnswered(Answer),
 }
 
-/// What the daemons do, for people.
+/// The state of both daemons, for display.
 #[derive(Clone, Debug)]
 pub(crate) struct Status {
-    /// The executor and the node daemon.
+    /// The states of the executor and the node daemon, in that order.
     pub(crate) daemons: [DaemonState; 2],
-    /// What each said last about itself.
+    /// The last status text that each daemon reported.
     pub(crate) notes: [Option<String>; 2],
 }
 
-/// The way to the supervisor; cheap to copy.
+/// A handle to the supervisor task. Cloning it is cheap.
 #[derive(Clone, Debug)]
 pub(crate) struct Supervisor {
     inputs: mpsc::Sender<Input>,
     stops: Arc<AtomicU64>,
 }
 
-/// The supervisor's task has ended; only while pcsd itself ends.
+/// Returns the error message for a closed channel to the supervisor task. This happens only while
+/// pcsd shuts down.
 fn gone<T>(_: T) -> String {
     "pcsd is ending, try again".to_owned()
 }
 
 impl Supervisor {
-    /// Starts supervising; daemons of an earlier pcsd are taken over as they run. `program` becomes
-    /// a daemon by the daemon's name as its only argument.
+    /// Spawns the supervisor task and adopts the daemons of an earlier pcsd. Each daemon is run as
+    /// `program` with the daemon's name as the only argument.
     ///
     /// # Errors
-    /// The runtime directory cannot be used.
+    /// Fails if the runtime directory cannot be used.
     pub(crate) fn launch(paths: Paths, program: PathBuf) -> Result<Self, StoreError> {
         let (inputs, receiver) = mpsc::channel(QUEUE_MAX);
         let (executor, executor_said) = process::notify_socket(&paths, Daemon::Executor)?;
@@ -89,20 +91,14 @@ impl Supervisor {
         Ok(Self { inputs, stops: Arc::default() })
     }
 
-    /// Starts the cluster's daemons; answered when they are up or have failed.
-    ///
-    /// # Errors
-    /// Why they are not up, in one sentence.
+    /// Starts the cluster daemons and waits until they are ready or have failed.
     pub(crate) async fn start(&self) -> Answer {
         let (answer, answered) = oneshot::channel();
         self.inputs.send(Input::Start(answer)).await.map_err(gone)?;
         answered.await.map_err(gone)?
     }
 
-    /// Leaves the cluster and ends its daemons; answered when they have ended.
-    ///
-    /// # Errors
-    /// Why they have not, in one sentence.
+    /// Leaves the cluster and waits until its daemons have exited.
     pub(crate) async fn stop(&self, all: bool, force: bool) -> Answer {
         self.stops.fetch_add(1, Ordering::AcqRel);
         let (answer, answered) = oneshot::channel();
@@ -110,15 +106,15 @@ impl Supervisor {
         answered.await.map_err(gone)?
     }
 
-    /// Returns how often somebody has wanted the cluster not to run here.
+    /// Returns the number of stop requests so far.
     pub(crate) fn stops(&self) -> u64 {
         self.stops.load(Ordering::Acquire)
     }
 
-    /// Returns what the daemons do.
+    /// Returns the state of the daemons.
     ///
     /// # Errors
-    /// pcsd is ending.
+    /// Fails if pcsd is shutting down.
     pub(crate) async fn status(&self) -> Result<Status, String> {
         let (answer, answered) = oneshot::channel();
         self.inputs.send(Input::Status(answer)).await.map_err(gone)?;
@@ -134,7 +130,8 @@ struct Shell {
     inputs: mpsc::Sender<Input>,
     processes: [Option<Process>; 2],
     notes: [Option<String>; 2],
-    /// The sockets again, to be read without asking the event loop.
+    /// Duplicates of the notification sockets, which can be read without waiting for tokio to
+    /// report readiness.
     said: [std::os::unix::net::UnixDatagram; 2],
     starting: Vec<oneshot::Sender<Answer>>,
     stopping: Vec<oneshot::Sender<Answer>>,
@@ -148,8 +145,8 @@ fn slot(daemon: Daemon) -> usize {
 }
 
 impl Shell {
-    /// Adopts what still runs. A pid file without its process means that the daemon died while
-    /// nobody watched, and it is brought back: an orderly stop removes the files.
+    /// Adopts running daemons and restarts crashed ones. A clean stop removes the pid files, so a
+    /// pid file without a process indicates a crash while pcsd was down.
     fn take_over(&mut self) {
         let files: Vec<PathBuf> =
             Daemon::ALL.iter().map(|daemon| process::pid_file(&self.paths, *daemon)).collect();
@@ -180,8 +177,8 @@ impl Shell {
                 _ = daemon.readable() => self.listen(Daemon::Daemon, daemon),
                 input = inputs.recv() => match input {
                     Some(input) => {
-                        // What a daemon said before it ended must count before its end, and
-                        // its datagram may not have been announced yet.
+                        // A daemon's last notifications must be handled before its exit, even if
+                        // tokio has not reported the socket as readable yet.
                         self.listen_anyway();
                         self.input(input);
                     }
@@ -192,7 +189,7 @@ impl Shell {
         }
     }
 
-    /// Takes everything a daemon has said.
+    /// Handles all pending notifications from a daemon.
     fn listen(&mut self, daemon: Daemon, socket: &UnixDatagram) {
         let mut buffer = [0; NOTE_BYTES_MAX];
         while let Ok(length) = socket.try_recv(&mut buffer) {
@@ -200,7 +197,7 @@ impl Shell {
         }
     }
 
-    /// The same for both, past the event loop's knowledge of what is there.
+    /// Handles all pending notifications from both daemons, bypassing tokio's readiness tracking.
     fn listen_anyway(&mut self) {
         let mut buffer = [0; NOTE_BYTES_MAX];
         for daemon in Daemon::ALL {
@@ -222,7 +219,7 @@ impl Shell {
             }
             Input::Status(answer) => {
                 let daemons = Daemon::ALL.map(|daemon| self.core.state(daemon));
-                // Who asked may have gone away.
+                // The requester may have dropped the receiver.
                 drop(answer.send(Status { daemons, notes: self.notes.clone() }));
             }
             Input::Ended(daemon, end, last_words) => {
@@ -234,7 +231,7 @@ impl Shell {
         }
     }
 
-    /// Takes what a daemon says in systemd's protocol.
+    /// Handles one `sd_notify` message from a daemon.
     fn noted(&mut self, daemon: Daemon, datagram: &[u8]) {
         let text = String::from_utf8_lossy(datagram);
         let value =
@@ -317,7 +314,8 @@ impl Shell {
         }
     }
 
-    /// The cluster is meant to be down: a later pcsd shall not bring it back.
+    /// Removes the pid files and status texts, so that a later pcsd does not restart the stopped
+    /// cluster.
     fn forget(&mut self) {
         self.notes = [None, None];
         for daemon in Daemon::ALL {
@@ -328,7 +326,7 @@ impl Shell {
     }
 }
 
-/// Sleeps until a moment, for ever without one.
+/// Sleeps until `deadline`, or forever if it is `None`.
 async fn sleep_until(deadline: Option<Instant>) {
     match deadline {
         Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
@@ -343,7 +341,7 @@ mod tests {
 
     use super::*;
 
-    /// A host below a temporary root whose daemons are a shell script.
+    /// A test host in a temporary directory, with a shell script in place of the daemons.
     struct Host {
         root: tempfile::TempDir,
         paths: Paths,
@@ -392,7 +390,8 @@ mod tests {
         host.wait_for(|host| host.pid(Daemon::Executor).is_none()).await;
     }
 
-    /// A pcsd's life: what runs in it ends with it, as with a kill.
+    /// Simulates one run of pcsd. All tasks are dropped when `work` completes, as if pcsd were
+    /// killed.
     fn life<T>(work: impl Future<Output = T>) -> T {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let result = runtime.block_on(work);
@@ -408,7 +407,7 @@ mod tests {
             let starter = supervisor.clone();
             let starting = tokio::spawn(async move { starter.start().await });
             host.wait_for(|host| host.pid(Daemon::Daemon).is_some()).await;
-            // Past the first start a death is answered by a restart.
+            // Complete the initial start, because only later crashes cause a restart.
             let notify = std::os::unix::net::UnixDatagram::unbound().unwrap();
             for daemon in Daemon::ALL {
                 let path = host.paths.run_dir().join(format!("{}.notify", daemon.program()));

@@ -1,5 +1,5 @@
-//! One daemon's process: started or adopted, watched by a pidfd, known to a later pcsd by its
-//! pid file.
+//! A spawned or adopted daemon process. It is tracked with a pidfd, and recorded in a pid file so
+//! that a later pcsd can adopt it.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -26,18 +26,18 @@ use super::core::{Daemon, End};
 use crate::settings;
 use crate::store::{self, PUBLIC, StoreError};
 
-/// Enough for the last line of a log.
+/// The number of bytes read from the end of the log to find its last line.
 const LAST_WORDS_BYTES: u64 = 4096;
 
-/// A living daemon.
+/// A running daemon process.
 #[derive(Debug)]
 pub(super) struct Process {
     pidfd: OwnedFd,
-    /// The process id, for the log.
+    /// The process id, used only for logging.
     pub(super) pid: i32,
 }
 
-/// The file that tells a later pcsd who runs.
+/// Returns the path of a daemon's pid file.
 pub(super) fn pid_file(paths: &Paths, daemon: Daemon) -> PathBuf {
     match daemon {
         Daemon::Executor => paths.lrmd_pid(),
@@ -46,7 +46,7 @@ pub(super) fn pid_file(paths: &Paths, daemon: Daemon) -> PathBuf {
 }
 
 impl Process {
-    /// Starts a daemon and watches it; its end arrives on `inputs`.
+    /// Spawns a daemon. Its exit is reported on `inputs`.
     pub(super) fn spawn(
         program: &Path,
         paths: &Paths,
@@ -67,7 +67,8 @@ impl Process {
             .stdout(log.output())
             .stderr(log.output())
             .current_dir("/")
-            // A Ctrl-C or a hangup meant for pcsd is not meant for the cluster.
+            // Use a separate process group, so that a Ctrl-C or hangup for pcsd does not reach the
+            // daemon.
             .process_group(0)
             .spawn()?;
         let id = child.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
@@ -75,7 +76,7 @@ impl Process {
         let pidfd = pidfd_open(pid, PidfdFlags::NONBLOCK)?;
         let pid = pid.as_raw_nonzero().get();
         if let Err(error) = note_pid(&pid_file(paths, daemon), pid) {
-            // The daemon works all the same; only a restarted pcsd would not know it.
+            // The daemon works without a pid file, but a restarted pcsd cannot adopt it.
             tracing::warn!(error = model::with_causes(&error), "cannot note a daemon's process id");
         }
         let inputs = inputs.clone();
@@ -89,20 +90,20 @@ impl Process {
                 Err(_) => End::Unknown,
             };
             let last_words = log.last_words();
-            // Nobody listens only when pcsd itself is ending.
+            // Sending fails only while pcsd is shutting down.
             drop(inputs.send(Input::Ended(daemon, end, last_words)).await);
         });
         Ok(Self { pidfd, pid })
     }
 
-    /// Takes over a daemon that an earlier pcsd started, if it still lives.
+    /// Adopts a daemon that an earlier pcsd started, if it is still running.
     pub(super) fn adopt(paths: &Paths, daemon: Daemon, inputs: &Sender<Input>) -> Option<Self> {
         let text = store::read_text(&pid_file(paths, daemon)).ok().flatten()?;
         let (pid, started) = text.trim().split_once(' ')?;
         let (pid, started): (u32, u64) = (pid.parse().ok()?, started.parse().ok()?);
         let id = Pid::from_raw(i32::try_from(pid).ok()?)?;
         let pidfd = pidfd_open(id, PidfdFlags::NONBLOCK).ok()?;
-        // Checked after the pidfd is open: the number cannot change hands any more.
+        // Check only after opening the pidfd, in case the pid is reused in between.
         if !is_alive(pid, started) {
             return None;
         }
@@ -113,7 +114,7 @@ impl Process {
         Some(Self { pidfd, pid: id.as_raw_nonzero().get() })
     }
 
-    /// Sends a signal; a process that is gone already needs none.
+    /// Sends a signal. Errors are only logged, because the process may have exited already.
     pub(super) fn signal(&self, signal: Signal) {
         if let Err(error) = pidfd_send_signal(&self.pidfd, signal) {
             tracing::debug!(pid = self.pid, %error, "signal not delivered");
@@ -121,13 +122,13 @@ impl Process {
     }
 }
 
-/// Calls `tell` when a process has ended, whoever has started it.
+/// Calls `on_exit` when the process behind a pidfd exits. The process need not be a child.
 pub(crate) fn when_ended(
     process: OwnedFd,
     name: &str,
     tell: impl FnOnce() + Send + 'static,
 ) -> io::Result<()> {
-    // A thread that sleeps in poll costs nothing; there are three at most.
+    // A thread blocked in `poll` is cheap, and there are at most three of them.
     let watch = move || {
         let mut wanted = [PollFd::new(&process, PollFlags::IN)];
         while matches!(poll(&mut wanted, None), Err(Errno::INTR)) {}
@@ -136,12 +137,12 @@ pub(crate) fn when_ended(
     std::thread::Builder::new().name(format!("{name} watch")).spawn(watch).map(drop)
 }
 
-/// The daemons' log, for what a daemon says before and beside its own logging. Without one it runs
-/// all the same.
+/// The log file that receives a daemon's stdout and stderr. The daemon is started even if the file
+/// cannot be opened.
 #[derive(Debug)]
 struct Log {
     file: Option<(File, PathBuf)>,
-    /// What was in it before this run.
+    /// The length of the file before the daemon was started.
     start: u64,
 }
 
@@ -168,12 +169,12 @@ impl Log {
         file.map_or_else(Stdio::null, Stdio::from)
     }
 
-    /// Returns the last line that was written since the start.
+    /// Returns the last non-empty line written since the daemon was started.
     fn last_words(&self) -> Option<String> {
         let (_, path) = self.file.as_ref()?;
         let mut log = File::open(path).ok()?;
         let length = log.metadata().ok()?.len();
-        // a shorter one is a new one: the old one was moved away
+        // If the file has become shorter, it was rotated, so read from its beginning.
         let start = if length < self.start { 0 } else { self.start };
         log.seek(SeekFrom::Start(start.max(length.saturating_sub(LAST_WORDS_BYTES)))).ok()?;
         let mut bytes = Vec::new();
@@ -184,7 +185,7 @@ impl Log {
     }
 }
 
-/// Writes a process id with the time its process started, so that a reused number is noticed.
+/// Writes a pid file. It includes the process start time, so that pid reuse can be detected.
 fn note_pid(path: &Path, pid: i32) -> Result<(), StoreError> {
     let started = u32::try_from(pid).ok().and_then(start_ticks);
     let started = started.map_or_else(|| "?".to_owned(), |ticks| ticks.to_string());
@@ -195,8 +196,8 @@ fn notify_path(paths: &Paths, daemon: Daemon) -> PathBuf {
     paths.run_dir().join(format!("{}.notify", daemon.program()))
 }
 
-/// Binds the socket on which a daemon tells how its start goes; once for the event loop, once
-/// for reading at will.
+/// Binds a daemon's `sd_notify` socket. Returns an async handle and a duplicate for direct
+/// non-blocking reads.
 pub(super) fn notify_socket(
     paths: &Paths,
     daemon: Daemon,

@@ -1,4 +1,4 @@
-//! Applies the cluster's access lists to the requests that pcsd carries out as root.
+//! Applies the cluster's ACLs to the requests that pcsd carries out as root.
 
 use cib::Element;
 use cib::acl::{self, Permissions};
@@ -8,7 +8,7 @@ use pcs::cluster::protocol::Request;
 use super::accounts;
 use crate::{node_daemon, store};
 
-/// Reads the configuration on this host's disk. Returns `None` if the host has none.
+/// Reads the CIB from this host's disk. Returns `None` if there is none.
 pub(crate) fn stored_configuration(paths: &Paths) -> Result<Option<Element>, String> {
     let path = paths.cib_dir().join("cib.xml");
     let text = store::read_text(&path).map_err(|error| model::with_causes(&error))?;
@@ -16,14 +16,15 @@ pub(crate) fn stored_configuration(paths: &Paths) -> Result<Option<Element>, Str
     parsed.map_err(|error| format!("cannot read the access lists in '{}': {error}", path.display()))
 }
 
-/// The access that a request needs if the node daemon does not check it.
+/// The CIB access required for a request that the node daemon does not check itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Need {
-    /// The answer is filtered.
+    /// Any access is enough, because the response is filtered.
     ReadSome,
-    /// The answer shows the whole configuration.
+    /// Full read access, because the response reveals the whole configuration.
     ReadAll,
-    /// The request changes fencing, and its parameters can name programs that root runs.
+    /// Full write access, because the request changes fencing and can name programs that run as
+    /// root.
     WriteAll,
 }
 
@@ -38,7 +39,7 @@ fn need(request: Request) -> Option<Need> {
     }
 }
 
-/// The limits that enabled access lists put on one user.
+/// The restrictions that enabled ACLs place on one user.
 #[derive(Debug)]
 pub(crate) struct Restriction {
     permissions: Permissions,
@@ -46,7 +47,8 @@ pub(crate) struct Restriction {
 }
 
 impl Restriction {
-    /// Returns a user's limits for a request, or `None` if there are none. The lists also hold while the cluster is stopped.
+    /// Returns the restrictions on a user for a request, or `None` if there are none. ACLs also
+    /// apply while the cluster is stopped.
     pub(crate) async fn of(
         paths: &Paths,
         user: &str,
@@ -65,7 +67,8 @@ impl Restriction {
         Ok(Some(Self { permissions, document }))
     }
 
-    /// Tells whether the user may make a request whose answer or effect cannot be filtered.
+    /// Returns `true` if the user has the access that the request requires. Requests with a
+    /// filtered response are always allowed.
     pub(crate) fn allows(&self, request: Request) -> bool {
         match need(request) {
             Some(Need::ReadAll) => {
@@ -76,7 +79,7 @@ impl Restriction {
         }
     }
 
-    /// Keeps the items whose resource has an operation history that the user may read.
+    /// Keeps only the items for which the user may read the resource and its operation history.
     pub(crate) fn retain_visible<T>(&self, items: &mut Vec<T>, resource: impl Fn(&T) -> &str) {
         let readable = self.permissions.readable(&self.document);
         let base = |id: &str| id.split(':').next().unwrap_or_default().to_owned();

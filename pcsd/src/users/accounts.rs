@@ -1,5 +1,7 @@
-//! Users and groups of this host. Their databases may be on the network and hang, and pcsd has one thread
-//! for all who ask it something: so they are asked in others.
+//! Looks up users and groups.
+//!
+//! The user database may be on the network and can hang. pcsd serves all clients on one thread, so
+//! lookups run on separate threads.
 
 use std::ffi::CString;
 
@@ -24,7 +26,7 @@ fn look_up_groups(user: &str) -> Vec<String> {
     ids.into_iter().filter_map(|id| Group::from_gid(id).ok().flatten()).map(|g| g.name).collect()
 }
 
-/// Does what may hang in a thread of its own; none if it fails.
+/// Runs a blocking function on a separate thread. Returns `None` if it panics or is cancelled.
 async fn aside<T: Send + 'static>(ask: impl FnOnce() -> T + Send + 'static) -> Option<T> {
     tokio::task::spawn_blocking(ask).await.ok()
 }

@@ -12,16 +12,18 @@ use super::pam::{self, Verdict};
 use super::throttle::{Source, Throttle};
 use super::{accounts, password};
 
-/// The delay of a refusal. It is the same for a wrong user and a wrong password.
+/// The delay before a failed login is reported. It is the same for an unknown user and a wrong
+/// password.
 const FAILURE_DELAY: Duration = Duration::from_secs(1);
 
-/// Each check costs a key derivation and perhaps a PAM process.
+/// The maximum number of concurrent password checks. Each costs a key derivation and possibly a PAM
+/// process.
 const CHECKS_AT_ONCE: usize = 4;
 
-/// The result of a log-in.
+/// The result of a login attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Login {
-    /// The password is right.
+    /// The user name and password are correct.
     Accepted,
     /// The user or the password is wrong.
     Refused,
@@ -29,11 +31,12 @@ pub(crate) enum Login {
     Throttled(Duration),
 }
 
-/// The log-ins in progress and the recent failures.
+/// The logins in progress and the recent failures.
 #[derive(Debug)]
 pub(crate) struct Logins {
     checks: Arc<Semaphore>,
-    /// Each source has one check at a time. So parallel guesses cannot pass the limit or occupy all checks.
+    /// One permit per source, so that parallel guesses can neither bypass the throttle nor occupy
+    /// all check slots.
     turns: Mutex<BTreeMap<Source, Weak<Semaphore>>>,
     throttle: Mutex<Throttle>,
 }
@@ -75,7 +78,7 @@ impl Logins {
         if let Some(wait) = wait {
             return Login::Throttled(wait);
         }
-        // An attempt waits as a part of its connection, so the limit on connections bounds the queue.
+        // Wait here, in the connection's task, so that the connection limit also bounds the queue.
         let Ok(permit) = Arc::clone(&self.checks).acquire_owned().await else {
             return Login::Refused;
         };
@@ -97,7 +100,7 @@ impl Logins {
     }
 }
 
-/// Checks a password against the cluster's own and then the system's.
+/// Checks a password, first against the cluster password (for hacluster only) and then with PAM.
 async fn is_right(paths: &Paths, user: &str, password: &str) -> bool {
     if user.is_empty() || password.is_empty() {
         return false;
@@ -113,6 +116,7 @@ async fn is_right(paths: &Paths, user: &str, password: &str) -> bool {
     }
     let member =
         user == SUPERUSER || accounts::groups_of(user).await.iter().any(|name| name == USERS_GROUP);
-    // The password is checked before membership is told, so that nobody can find out names.
+    // Call PAM even for users outside the group, so that an attacker cannot discover which users
+    // are members.
     pam::check(paths, user, password).await == Verdict::Yes && member
 }

@@ -1,4 +1,4 @@
-//! Who may ask: passwords, tokens and permissions.
+//! Authentication and authorization: passwords, tokens and permissions.
 
 pub(crate) mod access_lists;
 pub(crate) mod accounts;
@@ -11,7 +11,7 @@ pub(crate) mod permissions;
 pub(crate) mod throttle;
 pub(crate) mod tokens;
 
-/// Fills a secret of `N` random bytes from the kernel.
+/// Returns `N` cryptographically secure random bytes.
 pub(crate) fn random<const N: usize>() -> Result<[u8; N], NoRandomness> {
     use ring::rand::SecureRandom;
     let mut bytes = [0; N];
@@ -19,12 +19,12 @@ pub(crate) fn random<const N: usize>() -> Result<[u8; N], NoRandomness> {
     Ok(bytes)
 }
 
-/// The kernel gave no random bytes.
+/// The kernel failed to provide random bytes.
 #[derive(Debug, thiserror::Error)]
 #[error("the kernel gave no random bytes")]
 pub(crate) struct NoRandomness;
 
-/// Writes bytes as hexadecimal digits.
+/// Encodes bytes as lowercase hexadecimal.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

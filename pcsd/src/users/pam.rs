@@ -1,5 +1,6 @@
-//! Checking a system user's password by PAM, in a process of its own: PAM's modules may block,
-//! crash or leave threads behind, and a daemon should not pay for that.
+//! Checks a system user's password with PAM.
+//!
+//! The check runs in a helper process, because PAM modules may block, crash or leak threads.
 
 use std::ffi::CString;
 use std::io::{Read, Write};
@@ -15,31 +16,32 @@ use super::pam_library::{self, Refusal};
 /// The first argument of `systole pcsd` in the helper process.
 pub(crate) const HELPER_ARGUMENT: &str = "pam-check";
 
-/// PAM's own delay after a wrong password is 2 to 4 s; modules that ask a directory need more.
+/// The timeout for the helper process. PAM delays 2 to 4 s after a wrong password, and modules that
+/// query a directory service take longer.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Users and passwords are lines of text; more is an attack.
+/// The maximum combined size of the user name and password, in bytes.
 const INPUT_MAX: u64 = 4096;
 
-/// Exit statuses of the helper.
+/// The helper's exit code if PAM rejects the login.
 const REFUSED: u8 = 1;
 const NO_PAM: u8 = 2;
 
-/// What the helper says when the password is right.
+/// The helper's output if PAM accepts the login.
 const YES: &[u8] = b"the password is right\n";
 
-/// What PAM said.
+/// The result of a PAM check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// The password is right and the account may be used.
+    /// The password is correct and the account is valid.
     Yes,
-    /// It is not, or may not.
+    /// The password is wrong or the account may not be used.
     No,
-    /// There is no PAM here, or it did not answer.
+    /// PAM is not installed, failed or timed out.
     Unavailable,
 }
 
-/// Returns the PAM service to ask: ours if the host has it, else a general one.
+/// Returns the PAM service to use: `pcsd` if it is configured, otherwise `login` or `other`.
 fn service(paths: &Paths) -> &'static str {
     let directory = paths.etc_dir().join("pam.d");
     ["pcsd", "login", "other"]
@@ -48,7 +50,7 @@ fn service(paths: &Paths) -> &'static str {
         .unwrap_or("other")
 }
 
-/// Asks PAM about a user and a password, in a helper process.
+/// Checks a user name and password with PAM, in a helper process.
 pub(crate) async fn check(paths: &Paths, user: &str, password: &str) -> Verdict {
     match tokio::time::timeout(TIMEOUT, ask_helper(service(paths), user, password)).await {
         Ok(Ok(verdict)) => verdict,
@@ -75,7 +77,8 @@ async fn ask_helper(service: &str, user: &str, password: &str) -> std::io::Resul
         input.write_all(format!("{user}\0{password}").as_bytes()).await?;
     }
     let output = child.wait_with_output().await?;
-    // The word and the status: nothing else that may have been started in its place says both.
+    // Require both the exit code and the exact output, so that an unrelated program that exits with
+    // 0 cannot grant access.
     Ok(match output.status.code().and_then(|code| u8::try_from(code).ok()) {
         Some(0) if output.stdout == YES => Verdict::Yes,
         Some(REFUSED) => Verdict::No,
@@ -83,7 +86,8 @@ async fn ask_helper(service: &str, user: &str, password: &str) -> std::io::Resul
     })
 }
 
-/// The helper process: reads `user NUL password`, ends with the verdict.
+/// Runs the helper process. Reads a NUL-separated user name and password from stdin, and reports
+/// the result in its exit code.
 pub(crate) fn helper(service: &str) -> ExitCode {
     let mut input = Vec::new();
     if std::io::stdin().take(INPUT_MAX).read_to_end(&mut input).is_err() {

@@ -1,5 +1,7 @@
-//! The few calls of libpam that checking a password needs, found when the program runs, so that
-//! building needs no headers and hosts without PAM need no library.
+//! Minimal libpam bindings for checking a password.
+//!
+//! The library is loaded at run time, so the build needs no PAM headers and pcsd also runs on hosts
+//! without PAM.
 
 use std::ffi::{CStr, CString, c_char, c_int, c_void};
 
@@ -11,9 +13,9 @@ const BUFFER_ERROR: c_int = 5;
 const CONVERSATION_ERROR: c_int = 19;
 const PROMPT_ECHO_OFF: c_int = 1;
 const PROMPT_ECHO_ON: c_int = 2;
-/// An account without a password is not to be let in.
+/// The PAM flag that rejects accounts without a password.
 const DISALLOW_NULL_AUTHTOK: c_int = 1;
-/// PAM's own bound on the messages of one call (PAM_MAX_NUM_MSG).
+/// The maximum number of messages in one conversation call (`PAM_MAX_NUM_MSG`).
 const MESSAGES_MAX: c_int = 32;
 
 #[repr(C)]
@@ -45,7 +47,8 @@ type Start = unsafe extern "C" fn(
 type Step = unsafe extern "C" fn(*mut c_void, c_int) -> c_int;
 type Describe = unsafe extern "C" fn(*mut c_void, c_int) -> *const c_char;
 
-/// pam_start, pam_authenticate, pam_acct_mgmt, pam_end, pam_strerror.
+/// The functions `pam_start`, `pam_authenticate`, `pam_acct_mgmt`, `pam_end` and `pam_strerror`, in
+/// that order.
 type Calls<'library> = (
     Symbol<'library, Start>,
     Symbol<'library, Step>,
@@ -54,16 +57,16 @@ type Calls<'library> = (
     Symbol<'library, Describe>,
 );
 
-/// Why PAM did not say yes.
+/// The reason why a PAM check failed.
 #[derive(Debug)]
 pub(super) enum Refusal {
-    /// There is no libpam, or it is not one we know.
+    /// libpam cannot be loaded or lacks a required symbol.
     NoLibrary(String),
-    /// PAM's own words.
+    /// PAM rejected the login with this message.
     Refused(String),
 }
 
-/// Asks PAM whether a user may enter by a password.
+/// Authenticates a user by password and checks that the account is valid.
 pub(super) fn check(service: &CStr, user: &CStr, password: &CString) -> Result<(), Refusal> {
     let missing = |error: libloading::Error| Refusal::NoLibrary(error.to_string());
     // SAFETY: loading libpam runs its initialisers; it is the system's own library, trusted as
@@ -92,18 +95,19 @@ pub(super) fn check(service: &CStr, user: &CStr, password: &CString) -> Result<(
     // SAFETY: `handle` came from a successful `pam_start`.
     code = unsafe { authenticate(handle, DISALLOW_NULL_AUTHTOK) };
     if code == SUCCESS {
-        // SAFETY: as above.
+        // SAFETY: `handle` came from a successful `pam_start`.
         code = unsafe { account(handle, DISALLOW_NULL_AUTHTOK) };
     }
     let result = if code == SUCCESS {
         Ok(())
     } else {
-        // SAFETY: as above; the text returned is static or lives as long as the handle.
+        // SAFETY: `handle` came from a successful `pam_start`. The returned text is static or lives
+        // as long as the handle.
         let text = unsafe { describe(handle, code) };
         Err(Refusal::Refused(if text.is_null() {
             format!("PAM error {code}")
         } else {
-            // SAFETY: not null, and a C string by pam_strerror's contract.
+            // SAFETY: `text` is not null, and `pam_strerror` returns a valid C string.
             unsafe { CStr::from_ptr(text) }.to_string_lossy().into_owned()
         }))
     };
@@ -112,7 +116,8 @@ pub(super) fn check(service: &CStr, user: &CStr, password: &CString) -> Result<(
     result
 }
 
-/// Answers PAM's questions: the password to what must not be echoed, nothing to the rest.
+/// Implements the PAM conversation. Responds to hidden prompts with the password, fails on echoed
+/// prompts, and ignores other messages.
 extern "C" fn answer(
     count: c_int,
     messages: *mut *const Message,
@@ -140,8 +145,9 @@ extern "C" fn answer(
                 (*block.add(index)).text = libc::strdup(password.as_ptr());
             }
         } else if style == PROMPT_ECHO_ON {
-            // A question besides the password (a second factor) cannot be answered here.
-            // SAFETY: the block and the texts put in so far came from calloc and strdup.
+            // Other prompts, such as for a second factor, are not supported.
+            // SAFETY: the block came from `calloc`, and each text in it is null or came from
+            // `strdup`.
             unsafe {
                 for done in 0..index {
                     libc::free((*block.add(done)).text.cast());
@@ -151,7 +157,7 @@ extern "C" fn answer(
             return CONVERSATION_ERROR;
         }
     }
-    // SAFETY: checked not null above; PAM takes the block over.
+    // SAFETY: `responses` was checked to be non-null above. PAM takes ownership of the block.
     unsafe { *responses = block };
     SUCCESS
 }

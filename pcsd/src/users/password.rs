@@ -1,6 +1,7 @@
-//! The cluster's own password, for hosts without PAM: a salted PBKDF2 hash that root can read.
+//! The cluster password, for hosts without PAM. It is stored as a salted PBKDF2 hash that only root
+//! can read.
 //!
-//! There is none until somebody sets one; no default exists.
+//! There is no default password.
 
 use std::num::NonZeroU32;
 use std::path::Path;
@@ -13,13 +14,15 @@ use serde::{Deserialize, Serialize};
 use super::{NoRandomness, random};
 use crate::store::{self, SECRET, StoreError};
 
-/// OWASP's advice for PBKDF2 with SHA-512 (2023); about a tenth of a second on a server.
+/// The PBKDF2-SHA512 iteration count that OWASP recommends (2023). It takes about 0.1 s on a
+/// server.
 const ITERATIONS: NonZeroU32 = NonZeroU32::new(210_000).unwrap();
 
-/// Shorter ones are refused: tokens of the whole cluster hang on it.
+/// The minimum password length in characters. The password protects the tokens of the whole
+/// cluster.
 pub(crate) const LENGTH_MIN: usize = 4;
 
-/// What the file holds.
+/// The content of the password file.
 #[derive(Debug, Serialize, Deserialize)]
 struct Stored {
     algorithm: String,
@@ -30,24 +33,24 @@ struct Stored {
 
 const ALGORITHM: &str = "pbkdf2-hmac-sha512";
 
-/// Why a password could not be set or checked.
+/// An error in setting or checking the password.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PasswordError {
     /// The file cannot be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// No salt.
+    /// No salt could be generated.
     #[error(transparent)]
     Random(#[from] NoRandomness),
-    /// The file is not ours.
+    /// The file at this path does not contain a valid password hash.
     #[error("'{0}' holds no password hash, set the password again with 'pcs pcsd passwd'")]
     Form(String),
-    /// The password is no password.
+    /// The password has fewer than `LENGTH_MIN` characters.
     #[error("the password is too short, use at least {LENGTH_MIN} characters")]
     TooShort,
 }
 
-/// Sets the password.
+/// Hashes the password and writes the hash to `path`.
 pub(crate) fn set(path: &Path, password: &str) -> Result<(), PasswordError> {
     if password.chars().count() < LENGTH_MIN {
         return Err(PasswordError::TooShort);
@@ -67,9 +70,10 @@ pub(crate) fn set(path: &Path, password: &str) -> Result<(), PasswordError> {
     Ok(store::write(path, text.as_bytes(), SECRET)?)
 }
 
-/// Says whether a password is the one that was set; never when none was.
+/// Returns `true` if `password` matches the stored hash, and `false` if it does not or no password
+/// is set.
 ///
-/// Takes the time of one derivation and compares in constant time.
+/// Blocks for one key derivation. The comparison takes constant time.
 pub(crate) fn verify(path: &Path, password: &str) -> Result<bool, PasswordError> {
     let Some(text) = store::read_text(path)? else { return Ok(false) };
     let form = || PasswordError::Form(path.display().to_string());

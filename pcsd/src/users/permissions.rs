@@ -1,4 +1,4 @@
-//! What users may do, from `pcs_settings.conf`.
+//! Checks user permissions against `pcs_settings.conf`.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use crate::store::{self, StoreError};
 
-/// Someone who asks, proven to be who they are.
+/// The authenticated sender of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Caller {
     /// The login name.
@@ -43,30 +43,28 @@ enum Kind {
     Group,
 }
 
-/// Why permissions cannot be told.
+/// An error in reading the permissions.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PermissionsError {
     /// The file cannot be read.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The file is not of this form.
+    /// The file cannot be parsed.
     #[error("'{path}' holds no permissions; mend or remove it")]
     Form {
-        /// Which file.
         path: String,
-        /// Why.
         #[source]
         source: serde_json::Error,
     },
 }
 
-/// Tells whether a caller may do on this host what needs a right.
+/// Returns `true` if `caller` has the permission `wanted` on this host.
 pub(crate) fn may(path: &Path, caller: &Caller, wanted: Right) -> Result<bool, PermissionsError> {
     if wanted == Right::None || caller.user == SUPERUSER || caller.user == "root" {
         return Ok(true);
     }
     let entries = match store::read_text(path)? {
-        // whoever emptied the file wanted nobody to be in it
+        // An empty file grants no permissions, whereas a missing file grants the defaults.
         Some(text) if text.trim().is_empty() => Vec::new(),
         Some(text) => {
             let file: File = serde_json::from_str(&text).map_err(|source| {
@@ -88,8 +86,7 @@ pub(crate) fn may(path: &Path, caller: &Caller, wanted: Right) -> Result<bool, P
     Ok(allowed.any(|right| includes(*right, wanted)))
 }
 
-/// Tells whether one right brings another. Who may change permissions may not therefore change the
-/// cluster.
+/// Returns `true` if `right` implies `wanted`. `Grant` does not imply `Write`.
 fn includes(right: Right, wanted: Right) -> bool {
     right == wanted || right == Right::Full || (right, wanted) == (Right::Write, Right::Read)
 }
@@ -102,7 +99,7 @@ mod tests {
         Caller { user: user.into(), groups: groups.iter().map(|&g| g.to_owned()).collect() }
     }
 
-    /// Returns what a caller may do, of all there is.
+    /// Returns all permissions that a caller has.
     fn rights(path: &Path, caller: &Caller) -> Vec<Right> {
         let all = [Right::Read, Right::Write, Right::Grant, Right::Full];
         all.into_iter().filter(|right| may(path, caller, *right).unwrap()).collect()

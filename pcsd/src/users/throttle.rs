@@ -1,4 +1,4 @@
-//! Limits failed log-ins by their source. No account is ever locked.
+//! Rate-limits failed logins per source. Accounts are never locked.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -6,21 +6,22 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-/// A source waits for the first time after this many failures.
+/// The number of failures after which a source is throttled.
 const FREE_FAILURES: u32 = 5;
 
-/// The wait begins with this time and doubles with each further failure.
+/// The initial throttling delay, which doubles with each further failure.
 const WAIT_MIN: Duration = Duration::from_secs(4);
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
-/// Failures are forgotten after this time without a new one. A successful log-in does not clear them, because a user
-/// could then guess the passwords of others without limit.
+/// The time without a new failure after which a source's count is reset. A successful login does
+/// not reset it, because a user could then guess other users' passwords without limit.
 const MEMORY: Duration = Duration::from_secs(15 * 60);
 
-/// This many sources have their own counter.
+/// The maximum number of sources that have their own counter.
 const SOURCES_MAX: usize = 4096;
 
-/// Further sources share this many counters, by network. So a flood of addresses never clears a counter.
+/// The number of counters that sources beyond `SOURCES_MAX` share, grouped by network. Sharing
+/// ensures that a flood of addresses never evicts a counter.
 const SHARED_MAX: u64 = 1024;
 
 /// The other end of a connection.
@@ -28,7 +29,7 @@ const SHARED_MAX: u64 = 1024;
 pub(crate) enum Source {
     /// A host on the network.
     Address(IpAddr),
-    /// A user of this host, as the kernel reports it.
+    /// A local user, identified by the uid in the peer credentials.
     User(u32),
 }
 
@@ -53,7 +54,7 @@ impl Failures {
     }
 }
 
-/// The failed log-ins of the last minutes, in bounded memory.
+/// Counters of recent failed logins, with bounded memory use.
 #[derive(Debug, Default)]
 pub(crate) struct Throttle {
     own: BTreeMap<Source, Failures>,
@@ -84,7 +85,7 @@ impl Throttle {
             .filter(|left| !left.is_zero())
     }
 
-    /// Counts a failed log-in.
+    /// Records a failed login.
     pub(crate) fn fail(&mut self, source: Source, now: Instant) {
         let count = self.failures(source).map_or(0, |failures| failures.count_at(now));
         let failures = Failures { count: count.saturating_add(1), last: now };

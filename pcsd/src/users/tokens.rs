@@ -1,5 +1,6 @@
-//! Tokens this host has given out (`pcs_users.conf`): only their hashes are kept. Those that another
-//! pcsd gave out before are there themselves, and stay good.
+//! The tokens that this host has issued, stored as hashes in `pcs_users.conf`.
+//!
+//! Plaintext tokens that the original pcsd wrote to the file remain valid.
 
 use std::path::{Path, PathBuf};
 
@@ -9,11 +10,11 @@ use serde::{Deserialize, Serialize};
 use super::{NoRandomness, hex, random};
 use crate::store::{self, SECRET, StoreError};
 
-/// Every `pcs host auth` gives a token out; beyond this number a user's oldest lose their worth,
-/// so that the file stays small.
+/// The maximum number of tokens per user. Every `pcs host auth` issues a token, so the oldest are
+/// revoked to keep the file small.
 const PER_USER_MAX: usize = 512;
 
-/// The kind of hash, in front of it; what does not begin so is a token itself.
+/// The prefix of a hashed token. An entry without this prefix is a plaintext token.
 const PREFIX: &str = "sha256:";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,35 +31,33 @@ impl Entry {
     }
 }
 
-/// The file. It is read whenever somebody asks, so that one which is brought from another pcsd
-/// counts at once, and is not written over.
+/// The token file. It is read on every access, so that a file copied from another pcsd takes effect
+/// immediately and its entries are not overwritten.
 #[derive(Debug)]
 pub(crate) struct Tokens {
     path: PathBuf,
 }
 
-/// Why tokens could not be read or given out.
+/// An error in reading or issuing tokens.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TokensError {
     /// The file cannot be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// No new token.
+    /// No token could be generated.
     #[error(transparent)]
     Random(#[from] NoRandomness),
-    /// The file is not ours.
+    /// The file cannot be parsed.
     #[error("'{path}' is no list of tokens; remove it and run 'pcs host auth' again")]
     Form {
-        /// Which file.
         path: String,
-        /// Why.
         #[source]
         source: serde_json::Error,
     },
 }
 
 impl Tokens {
-    /// Takes the file for the tokens given out so far; an error if it holds something else.
+    /// Opens the token file. Fails if it exists but cannot be read or parsed.
     pub(crate) fn open(path: &Path) -> Result<Self, TokensError> {
         let tokens = Self { path: path.into() };
         tokens.entries().map(|_| tokens)
@@ -76,14 +75,15 @@ impl Tokens {
         TokensError::Form { path: self.path.display().to_string(), source }
     }
 
-    /// Gives a user a new token.
+    /// Issues a new token for a user.
     pub(crate) fn give(&mut self, user: &str, date: String) -> Result<String, TokensError> {
         let token = hex(&random::<32>()?);
         self.accept(user, &token, date)?;
         Ok(token)
     }
 
-    /// Takes a token that was given out elsewhere for a user's.
+    /// Registers an existing token for a user, revoking the user's oldest tokens if there are too
+    /// many.
     pub(crate) fn accept(
         &mut self,
         user: &str,
@@ -102,7 +102,7 @@ impl Tokens {
         self.keep(&entries)
     }
 
-    /// Takes tokens back, or all when none is named; returns how many they were.
+    /// Revokes the given tokens, or all tokens if the list is empty. Returns the number revoked.
     pub(crate) fn drop_these(&mut self, tokens: &[String]) -> Result<usize, TokensError> {
         let hashes: Vec<String> = tokens.iter().map(|token| hash(token)).collect();
         let mut entries = self.entries()?;
@@ -118,12 +118,12 @@ impl Tokens {
         Ok(store::write(&self.path, text.as_bytes(), SECRET)?)
     }
 
-    /// Returns whose token this is.
+    /// Returns the user that a token belongs to, or `None` if the token is unknown.
     pub(crate) fn user_of(&self, token: &str) -> Result<Option<String>, TokensError> {
         if token.is_empty() {
             return Ok(None);
         }
-        // What is compared are hashes, so time tells nothing of use.
+        // Only hashes are compared, so the timing reveals nothing about a token.
         let wanted = hash(token);
         let mut entries = self.entries()?.into_iter();
         Ok(entries.find(|entry| entry.hash() == wanted).map(|entry| entry.username))
@@ -139,7 +139,7 @@ fn hash(token: &str) -> String {
 mod tests {
     use super::*;
 
-    /// Whose token this is; nothing for nobody's.
+    /// Returns the user that a token belongs to, or an empty string if the token is unknown.
     fn user_of(tokens: &Tokens, token: &str) -> String {
         tokens.user_of(token).unwrap().unwrap_or_default()
     }
@@ -162,7 +162,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("pcs_users.conf");
         let mut tokens = Tokens::open(&path).unwrap();
-        // the file comes while the daemon runs
+        // The file is created while pcsd is already running.
         let text = r#"[{"creation_date": "2026-12-18 17:44:59 +0000", "token": "YWJjZGVm", "username": "hacluster"},
             {"creation_date": "", "token": "", "username": "nobody"}]"#;
         store::write(&path, text.as_bytes(), SECRET).unwrap();

@@ -1,4 +1,4 @@
-//! Actions of bundles.
+//! Creates the actions of bundles.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::{NodeIx, ResourceIx};
@@ -6,7 +6,7 @@ use crate::basics::task;
 use crate::place::placing::Placed;
 use crate::state::action::{Point, relation::*};
 
-/// The priority of the points at which all replicas are through.
+/// The priority of the pseudo-actions that mark a task as complete for all replicas.
 const COMPLETION_PRIORITY: i32 = 1_000_000;
 
 /// Creates a bundle's actions and those of its parts.
@@ -31,7 +31,7 @@ pub(crate) fn create(planned: &mut Planned, rsc: ResourceIx) {
     }
 }
 
-/// Probes a bundle's parts on a node.
+/// Schedules probes of a bundle's parts on a node.
 pub(crate) fn probe(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
     let Some(bundle) = planned.cluster().bundle(rsc).cloned() else { return };
     for replica in &bundle.replicas {
@@ -43,7 +43,8 @@ pub(crate) fn probe(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
         }
         let container = replica.container;
         if crate::actions::probe::probe(planned, container, node) && bundle.per_host == 1 {
-            // a copy that runs there already would be one too many, and in the way of its ports
+            // Probe before other replicas start on this node. A container already running here
+            // would exceed the per-host limit and occupy their ports.
             for other in bundle.containers().into_iter().filter(|other| *other != container) {
                 planned.placed.book.order_tasks(
                     (container, task::MONITOR),
@@ -55,7 +56,7 @@ pub(crate) fn probe(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
         if let Some(remote) = replica.remote
             && crate::actions::probe::probe(planned, remote, node)
         {
-            // where a connection is to be looked for depends on where its container is
+            // The node on which to probe the connection depends on where its container runs.
             let book = &mut planned.placed.book;
             if let Some(probe) = book.first_action(remote, task::MONITOR, Some(node)) {
                 let here = Point::Action(probe);

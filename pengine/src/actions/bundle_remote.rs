@@ -1,10 +1,10 @@
-//! Comparisons of parameters that had to wait until the hosts of containers were known.
+//! Parameter checks that are deferred until bundle containers have been assigned to nodes.
 
 use crate::actions::planned::Planned;
 use crate::place::placing::Placed;
 use crate::state::host_address::{CheckAbout, DeferredCheck};
 
-/// Makes the comparisons that had to wait.
+/// Runs the deferred checks for changed resource parameters.
 pub(crate) fn check_deferred(planned: &mut Planned) {
     let Placed { cluster, book, .. } = &mut planned.placed;
     for check in std::mem::take(&mut cluster.deferred_checks) {

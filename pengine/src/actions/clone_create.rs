@@ -1,20 +1,20 @@
-//! Actions of clones: those of the instances, and the points in time that others wait for.
+//! Creates the actions of clone instances, and the pseudo-actions of the clone as a whole.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::{ActionIx, ResourceIx};
 use crate::basics::task;
 use crate::place::placing::Placed;
 
-/// The priority of the points at which all instances are through.
+/// The priority of the pseudo-actions that mark a task as complete for all instances.
 const COMPLETION_PRIORITY: i32 = 1_000_000;
 
-/// What instances are about to do.
+/// A summary of the state and scheduled actions of one or more instances.
 #[derive(Clone, Copy, Debug, Default)]
 struct Activity {
     active: bool,
     starting: bool,
     stopping: bool,
-    /// One instance does both.
+    /// `true` if a single instance both stops and starts.
     restarting: bool,
 }
 
@@ -36,7 +36,8 @@ pub(crate) fn create(planned: &mut Planned, rsc: ResourceIx) {
     }
 }
 
-/// Creates the actions of the instances of a clone or bundle, and those of the whole.
+/// Creates the actions of the instances of a clone or bundle, and the pseudo-actions of the
+/// collective resource.
 pub(crate) fn of_instances(planned: &mut Planned, collective: ResourceIx, parts: &[ResourceIx]) {
     let mut all = Activity::default();
     for &instance in parts {
@@ -54,14 +55,14 @@ pub(crate) fn of_instances(planned: &mut Planned, collective: ResourceIx, parts:
     for done in [started, stopped] {
         book[done].priority = COMPLETION_PRIORITY;
     }
-    // moving every instance may be done by migration
+    // Unless an instance restarts, the instances may all be moved by live migration.
     book[stop].migratable = !all.restarting;
     if cluster[collective].notify && cluster[collective].is_clone() {
         crate::actions::notify::announce_activity(planned, collective);
     }
 }
 
-/// Adds what an instance, or what is in it, does.
+/// Adds the state and required actions of an instance and its descendants to `found`.
 fn observe(placed: &Placed, rsc: ResourceIx, found: &mut Activity) {
     let rsc_data = &placed.cluster[rsc];
     found.active |= !rsc_data.running_on.is_empty();
@@ -76,7 +77,7 @@ fn observe(placed: &Placed, rsc: ResourceIx, found: &mut Activity) {
         let action = &placed.book[action];
         match action.task {
             task::START => found.starting |= action.runnable,
-            // a pseudo-action stands for a stop that fencing brings about
+            // A pseudo-action here is a stop that is implied by fencing.
             task::STOP => found.stopping |= action.pseudo || action.runnable,
             _ => {}
         }

@@ -1,4 +1,4 @@
-//! The fourth phase: the actions that bring every resource from what it is to what it shall be.
+//! Phase 4: creates the actions that take each resource from its current state to its target state.
 
 use std::collections::BTreeMap;
 
@@ -53,7 +53,7 @@ impl Planned {
         }
     }
 
-    /// Creates the actions of a resource and of what is in it.
+    /// Creates the actions of a resource and its descendants.
     pub(crate) fn create(&mut self, rsc: ResourceIx) {
         match self.cluster()[rsc].variant {
             Variant::Primitive => self.create_primitive(rsc),
@@ -165,7 +165,8 @@ impl Planned {
         }
     }
 
-    /// Down to a stop and up to the same role again: optional unless needed.
+    /// Schedules a stop and a return to the current role. The actions are optional unless
+    /// `need_stop` or `need_promote` requires them.
     fn restart(
         &mut self,
         rsc: ResourceIx,
@@ -210,7 +211,8 @@ impl Planned {
         }
     }
 
-    /// Creates the action of one step; false when there is none such.
+    /// Creates the action for a single role change. Returns `false` if there is no direct
+    /// transition from `from` to `to`.
     fn step(
         &mut self,
         rsc: ResourceIx,
@@ -393,7 +395,7 @@ fn can_migrate(
         && clean(home)
 }
 
-/// One step from a role towards another.
+/// Returns the next role on the way from `from` to `to`.
 fn next_role(from: Role, to: Role) -> Role {
     use Role::{Promoted, Started, Stopped, Unknown, Unpromoted};
     match (from, to) {

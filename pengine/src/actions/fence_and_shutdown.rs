@@ -1,4 +1,4 @@
-//! Fencing and shutdown of nodes, and what they imply for the actions of resources.
+//! Schedules node fencing and shutdown, and orders resource actions relative to them.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
@@ -9,7 +9,7 @@ use crate::place::placing::Placed;
 use crate::state::action::{Point, relation::*};
 use crate::state::cluster::Requires;
 
-/// Schedules fencing and shutdowns, the DC's last.
+/// Schedules all fencing and shutdown actions. The DC is fenced or shut down last.
 pub(crate) fn all(planned: &mut Planned) {
     let managed = planned.cluster().top.iter().any(|rsc| {
         planned.cluster().family(*rsc).iter().any(|part| planned.cluster()[*part].managed)
@@ -101,7 +101,8 @@ fn shutdown(planned: &mut Planned, node: NodeIx) -> ActionIx {
             continue;
         }
         let one = &cluster[rsc];
-        // what is left alone does not hold up its node; what is blocked does
+        // An unmanaged resource does not delay the shutdown of its node, but a blocked resource
+        // does.
         let left_alone = !one.managed && !one.blocked;
         if one.maintenance || cluster[node].maintenance || left_alone {
             continue;
@@ -146,8 +147,10 @@ fn order_starts(planned: &mut Planned, rsc: ResourceIx, fence: ActionIx) {
     }
 }
 
-/// Tells whether a resource's state is known on a node. Any instance of an anonymous clone will do;
-/// not so for members of a cloned group, of which only some may be known there.
+/// Returns `true` if a resource's state is known on a node.
+///
+/// For an anonymous clone, the state of any instance is enough. This does not apply to members of a
+/// cloned group, because only some members may be known on the node.
 fn known_on(planned: &Planned, rsc: ResourceIx, node: NodeIx) -> bool {
     let cluster = planned.cluster();
     cluster[rsc].known_on.contains(&node)
@@ -172,7 +175,8 @@ fn order_stops(planned: &mut Planned, rsc: ResourceIx, fence: ActionIx) {
         if implied_after {
             let parent_stop = book.first_action(top, task::STOP, None);
             if !bundled {
-                // inside a bundle this would be a loop; the stop of the whole does instead
+                // In a bundle this ordering would create a cycle, so only the stop of the top-level
+                // resource is ordered.
                 book.order_actions(fence, stop, GUEST_ALLOWED);
             }
             if let Some(parent_stop) = parent_stop {

@@ -1,4 +1,4 @@
-//! Guest nodes are fenced by recovering what they run in.
+//! Fences guest nodes by recovering their container resource.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::NodeIx;
@@ -6,7 +6,8 @@ use crate::basics::task;
 use crate::place::placing::Placed;
 use crate::state::action::relation::*;
 
-/// Adds the pseudo-action that stands for the fencing of a guest, once its container is down.
+/// Creates the pseudo-action that represents fencing a guest node, ordered after the stop of its
+/// container.
 pub(crate) fn fence(planned: &mut Planned, node: NodeIx) {
     let Placed { cluster, book, .. } = &mut planned.placed;
     let Some(connection) = cluster[node].connection else { return };
@@ -19,7 +20,7 @@ pub(crate) fn fence(planned: &mut Planned, node: NodeIx) {
     book[fence].runnable = true;
     match stop {
         Some(stop) if book[stop].pseudo => {
-            // the host is fenced, which takes the container and the guest down with it
+            // The container's host is being fenced, which also stops the container and the guest.
             if let Some(host) = book[stop].node {
                 let of_host = book.fencing(cluster, host, None, false, None, false);
                 let flags = UNRUNNABLE_FIRST_BLOCKS | FIRST_IMPLIES_THEN;
@@ -30,8 +31,9 @@ pub(crate) fn fence(planned: &mut Planned, node: NodeIx) {
             book.order_actions(stop, fence, UNRUNNABLE_FIRST_BLOCKS | FIRST_IMPLIES_THEN);
         }
         None => {
-            // the container is thought to be down, maybe because its history was cleaned up: the
-            // connection's stop comes after the container's probe, and this after both
+            // The container is believed to be stopped, possibly only because its history was
+            // cleaned up. Order the fencing after the connection's stop, which follows the
+            // container's probe.
             if let Some(stop) = book.first_action(connection, task::STOP, None) {
                 book.order_actions(stop, fence, ORDERED);
             }

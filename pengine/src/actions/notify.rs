@@ -1,8 +1,8 @@
-//! Notifications: clones that want to be told before and after what happens to their siblings.
+//! Creates clone notifications, which inform instances before and after actions on their siblings.
 //!
-//! For each task of such a clone there are up to four points in time, around which the clone's own
-//! pseudo-actions are ordered: `pre` and `confirmed-pre`, `post` and `confirmed-post`. What the
-//! instances are told, and which of them, is known only once all consequences have been drawn.
+//! Each task of a notifying clone has up to four pseudo-actions, ordered around the clone's own:
+//! `pre`, `confirmed-pre`, `post` and `confirmed-post`. The recipients and content of the
+//! notifications are determined later, after orderings have been applied.
 
 use std::cmp::Ordering;
 
@@ -16,10 +16,10 @@ use crate::place::placing::Placed;
 use crate::state::action::relation::*;
 use crate::state::cluster::Cluster;
 
-/// What comes after everything else has the priority of completion.
+/// The priority of post-notification actions, the same as for a clone's completion pseudo-actions.
 const COMPLETION_PRIORITY: i32 = 1_000_000;
 
-/// Two points in time: instances are told after the first and have heard it at the second.
+/// A pair of pseudo-actions. Instances are notified after `begin` and before `done`.
 #[derive(Clone, Copy, Debug)]
 struct Points {
     begin: ActionIx,
@@ -34,7 +34,8 @@ pub(crate) struct Notification {
     post: Option<Points>,
 }
 
-/// Makes the points in time around a task of a clone: before `action`, after `complete`.
+/// Creates the pre-notification pseudo-actions before `action` and the post-notification
+/// pseudo-actions after `complete`.
 pub(crate) fn announce(
     placed: &mut Placed,
     rsc: ResourceIx,
@@ -96,14 +97,16 @@ fn points(
     Points { begin: begin_point, done: point(done, task::NOTIFIED) }
 }
 
-/// Announces the starts and stops of a clone whose pseudo-actions are there.
+/// Creates the notification pseudo-actions for a clone's start and stop. The clone's own
+/// pseudo-actions must exist already.
 pub(crate) fn announce_activity(planned: &mut Planned, rsc: ResourceIx) {
     let start = announce_task(planned, rsc, task::START, task::RUNNING);
     let stop = announce_task(planned, rsc, task::STOP, task::STOPPED);
     one_after_another(planned, &[(stop, start)]);
 }
 
-/// Announces the promotions or the demotions of a clone; starts and stops have been before.
+/// Creates the notification pseudo-actions for a clone's promote or demote. Those for start and
+/// stop must exist already.
 pub(crate) fn announce_promotion(planned: &mut Planned, rsc: ResourceIx, about: Task, done: Task) {
     announce_task(planned, rsc, about, done);
     let all = planned.notifications.get(&rsc).into_iter().flatten();
@@ -125,7 +128,8 @@ fn announce_task(planned: &mut Planned, rsc: ResourceIx, about: Task, done: Task
     notification
 }
 
-/// All have heard what the first is about before any hears of the second.
+/// For each pair, orders the post-notifications of the first task before the pre-notifications of
+/// the second.
 fn one_after_another(planned: &mut Planned, pairs: &[(Notification, Notification)]) {
     for (first, then) in pairs {
         if let (Some(first), Some(then)) = (first.post, then.pre) {
@@ -134,7 +138,8 @@ fn one_after_another(planned: &mut Planned, pairs: &[(Notification, Notification
     }
 }
 
-/// Makes the notifications of a clone's instances, now that it is known what will happen.
+/// Creates the notify actions of a clone's instances. Runs once it is known which actions are
+/// required.
 pub(crate) fn complete(planned: &mut Planned, rsc: ResourceIx) {
     for notification in planned.notifications.remove(&rsc).unwrap_or_default() {
         let mut news = News::default();
@@ -152,7 +157,7 @@ pub(crate) fn complete(planned: &mut Planned, rsc: ResourceIx) {
     }
 }
 
-/// Tells a clone's instances that the fencing of a node stands for the stop of one of them.
+/// Creates the post-stop notifications for a clone instance whose stop is implied by fencing.
 pub(crate) fn order_after_fencing(
     placed: &mut Placed,
     stop: ActionIx,
@@ -169,7 +174,8 @@ pub(crate) fn order_after_fencing(
     tell(placed, top, &notification, &keys, true);
 }
 
-/// Who is where, and what happens to whom: a resource and, where there is one, a node each.
+/// The content of a notification: a clone's instances and their nodes, by current role and by
+/// scheduled action.
 #[derive(Debug, Default)]
 struct News {
     active: Vec<Entry>,
@@ -223,7 +229,7 @@ impl News {
         for &action in placed.book.of_resource(rsc) {
             let action = &placed.book[action];
             let Some(node) = action.node.filter(|_| !action.optional) else { continue };
-            // the stop on a node that can't be trusted is told although it can't be done
+            // A stop on an unclean node is reported even though it is not runnable.
             let told =
                 action.runnable || (action.task == task::STOP && placed.cluster[node].unclean);
             if !told {
@@ -240,7 +246,7 @@ impl News {
         }
     }
 
-    /// The news as meta-attributes.
+    /// Returns the notification data as `notify_*` meta-attributes.
     fn keys(
         &mut self,
         cluster: &Cluster,
@@ -266,7 +272,7 @@ impl News {
         add("start", &mut self.start, true);
         add("demote", &mut self.demote, true);
         add("promote", &mut self.promote, true);
-        // agents know the roles by their older names, too
+        // Agents may also use the legacy role names.
         for name in ["unpromoted", "slave"] {
             add(name, &mut self.unpromoted, true);
         }
@@ -300,12 +306,13 @@ fn compare(cluster: &Cluster, a: &Entry, b: &Entry) -> Ordering {
     id(a).cmp(id(b)).then_with(|| node(a).cmp(&node(b)))
 }
 
-/// Words in a row; nothing is a single space, so that the attribute is there for agents.
+/// Joins words with spaces. An empty list yields a single space, so that agents still receive the
+/// attribute.
 fn words(list: &[&str]) -> String {
     if list.is_empty() { " ".to_owned() } else { list.join(" ") }
 }
 
-/// Makes the notification actions of all instances of a clone.
+/// Creates the notify actions of all instances of a clone.
 fn tell(
     placed: &mut Placed,
     rsc: ResourceIx,
@@ -320,7 +327,7 @@ fn tell(
         }
         return;
     }
-    // what happens to the instances themselves knows the news as well
+    // The instance's own actions also receive the notification data.
     for action in placed.book.of_resource(rsc).to_vec() {
         let action = &mut placed.book[action];
         let told = matches!(action.task, task::START | task::STOP | task::PROMOTE | task::DEMOTE);
@@ -344,7 +351,7 @@ fn tell(
         for node in one.running_on.clone() {
             let host = &placed.cluster[node];
             if implied && (host.unclean || host.requires_reset) {
-                // a node that is being fenced can't be told
+                // A node that is being fenced cannot be notified.
                 continue;
             }
             before(placed, rsc, node, notification, keys);
@@ -353,11 +360,11 @@ fn tell(
             }
         }
     }
-    // (one whose own start is blocked is told of its siblings all the same)
+    // An instance whose own start is blocked is still notified about its siblings.
     if matches!(about, task::START | task::PROMOTE)
         && placed.cluster[rsc].next_role != Role::Stopped
         && let Some(node) = placed.homes[rsc.position()].node
-        // nobody can be told on a remote node that can't be connected
+        // Instances on a remote node cannot be notified if its connection cannot start.
         && placed.cluster[node].connection.is_none_or(|connection| can_start(placed, connection))
     {
         if about == task::PROMOTE || !required(placed, task::START) {
@@ -367,7 +374,7 @@ fn tell(
     }
 }
 
-/// Tells whether nothing keeps a resource from starting, if it must.
+/// Returns `true` unless the resource has a required start that is not runnable.
 fn can_start(placed: &Placed, rsc: ResourceIx) -> bool {
     let start = placed.book.first_action(rsc, task::START, None);
     start.is_none_or(|start| placed.book[start].optional || placed.book[start].runnable)
@@ -396,7 +403,7 @@ fn after(
     if let Some(told) = tell_one(placed, rsc, node, points, keys) {
         placed.book[told].priority = COMPLETION_PRIORITY;
     }
-    // monitors begin when everybody has heard
+    // Recurring monitors start only after all post-notifications are complete.
     for action in placed.book.of_resource(rsc).to_vec() {
         let known = &placed.book[action];
         if known.key.interval_ms > 0 && known.task != task::CANCEL {
@@ -405,7 +412,7 @@ fn after(
     }
 }
 
-/// Makes the notification of one instance on a node.
+/// Creates the notify action of one instance on a node.
 fn tell_one(
     placed: &mut Placed,
     rsc: ResourceIx,
@@ -423,7 +430,7 @@ fn tell_one(
     let key = Key::once(task::notification(word("notify_type"), word("notify_operation")));
     let told = book.action(cluster, rsc, key, task, Some(node), optional);
     for (name, value) in meta.iter() {
-        // what the instance's own operation says goes before
+        // The instance's own operation settings take precedence.
         book[told].meta.insert_missing(name.to_owned(), value.to_owned());
     }
     book[told].meta.extend(keys);

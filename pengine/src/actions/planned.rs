@@ -1,4 +1,4 @@
-//! Resources with the actions that they need.
+//! The scheduler state after actions have been created.
 
 use std::collections::BTreeMap;
 
@@ -9,11 +9,12 @@ use crate::state::cluster::Cluster;
 use crate::state::flags_memo::FlagsMemo;
 use crate::state::propagation::Propagation;
 
-/// Everything with its actions, not ordered yet.
+/// The assigned resources and their actions, before orderings are applied.
 #[derive(Debug)]
 pub(crate) struct Planned {
     pub(crate) placed: Placed,
-    /// What clones want to be told, until it is known what happens.
+    /// The notifications of each clone for which the instances' notify actions have not been
+    /// created yet.
     pub(crate) notifications: BTreeMap<ResourceIx, Vec<Notification>>,
     pub(crate) propagation: Propagation,
     pub(crate) flags_memo: FlagsMemo,
@@ -28,7 +29,8 @@ impl Planned {
         self.placed.homes.get(rsc.position()).and_then(|home| home.node)
     }
 
-    /// The node a resource is assigned to; for a group or the like, if it is one.
+    /// Returns the node that a resource is assigned to. For a collective resource, returns a node
+    /// only if there is exactly one.
     pub(crate) fn assigned_node(&self, rsc: ResourceIx) -> Option<NodeIx> {
         self.placed.scene().assigned_node(rsc)
     }

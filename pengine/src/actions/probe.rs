@@ -1,4 +1,4 @@
-//! Probes: whether a resource is active where nobody has looked yet.
+//! Schedules probes, which check whether a resource is active on a node where its state is unknown.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::{NodeIx, ResourceIx};
@@ -39,7 +39,8 @@ pub(crate) fn schedule(planned: &mut Planned) {
     }
 }
 
-/// Probes a resource (or what is in it) on a node if needed; tells whether a primitive was.
+/// Schedules probes of a resource or its descendants on a node, where needed. Returns `true` only
+/// if `rsc` is a primitive and a probe was scheduled.
 pub(crate) fn probe(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) -> bool {
     match planned.cluster()[rsc].variant {
         Variant::Primitive => {
@@ -65,11 +66,13 @@ fn probe_clone(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
         && (!planned.placed.scores.allowed(rsc, node)
             || planned.placed.rules.discovery(rsc, node) != Discovery::Exclusive)
     {
-        // notifications name only nodes that instances could be on
+        // Remove the node from the allowed nodes, so that notifications do not list it as
+        // available.
         planned.placed.scores.set(rsc, node, crate::state::ledger::Cell::ABSENT);
         return;
     }
-    // a clone that is probed on no node keeps its instances, and their actions in the graph, in the order of promotion
+    // Sort only here. A clone that is not probed on any node keeps its instances, and their actions
+    // in the graph, in promotion order.
     let cluster = &mut planned.placed.cluster;
     let mut instances = std::mem::take(&mut cluster[rsc].children);
     crate::place::instances::sort_by_number(cluster, &mut instances);
@@ -80,7 +83,8 @@ fn probe_clone(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
         }
         return;
     }
-    // any instance stands for all: one that was seen there, or will be there, is best
+    // One probe covers all instances of an anonymous clone. Prefer an instance that is known on the
+    // node or assigned to it.
     let cluster = planned.cluster();
     let known = |instance: &ResourceIx| {
         cluster.family(*instance).iter().any(|part| cluster[*part].known_on.contains(&node))
@@ -129,7 +133,7 @@ fn needed(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) -> bool {
             return false;
         }
         if will_stop(planned, guest, node) {
-            // it may come up again right away, and nothing is active in it then
+            // Skip the probe. The guest is stopping, so nothing is active in it if it restarts.
             let book = &mut planned.placed.book;
             book.order_tasks((guest, task::STOP), (top, task::START), ORDERED);
             return false;
@@ -138,7 +142,8 @@ fn needed(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) -> bool {
     true
 }
 
-/// What starts in a guest waits until it is known whether that runs already.
+/// Orders the start of `top` after the probe of a guest's container, if the container's state is
+/// unknown on its assigned node.
 fn start_after_probes_of(planned: &mut Planned, guest: ResourceIx, top: ResourceIx) {
     let unknown =
         planned.home(guest).is_some_and(|h| !planned.cluster()[guest].known_on.contains(&h));
@@ -148,7 +153,7 @@ fn start_after_probes_of(planned: &mut Planned, guest: ResourceIx, top: Resource
     }
 }
 
-/// Tells whether a guest goes down, be it to come up again.
+/// Returns `true` if a guest node will be stopped, including as part of a restart or move.
 fn will_stop(planned: &Planned, guest: ResourceIx, node: NodeIx) -> bool {
     let (cluster, home) = (planned.cluster(), planned.home(guest));
     cluster[node].requires_reset
@@ -171,7 +176,7 @@ fn create(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
     let top = cluster.uppermost(rsc, false);
     let top = if cluster[top].is_clone() { top } else { rsc };
     let here = Point::Action(probe);
-    // what is active already need not stop because nobody can look elsewhere
+    // An unrunnable probe must not force a resource that is already active to stop.
     let blocks = !book[probe].runnable && cluster[top].running_on.is_empty();
     let flags = if blocks { ORDERED | UNRUNNABLE_FIRST_BLOCKS } else { ORDERED };
     book.order(here, Point::of(top, task::START), flags);

@@ -1,4 +1,4 @@
-//! The points in time of a promotable clone: when its instances are promoted and demoted.
+//! Creates the promote and demote pseudo-actions of promotable clones.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::ResourceIx;
@@ -6,10 +6,10 @@ use crate::basics::task::{self, Task};
 use crate::place::placing::Placed;
 use crate::state::action::Book;
 
-/// The priority of the points at which all instances are through.
+/// The priority of the pseudo-actions that mark a task as complete for all instances.
 const COMPLETION_PRIORITY: i32 = 1_000_000;
 
-/// Creates the points at which the instances of a clone begin to be, and are, promoted and demoted.
+/// Creates a clone's `promote`, `promoted`, `demote` and `demoted` pseudo-actions.
 pub(crate) fn create(planned: &mut Planned, clone: ResourceIx) {
     let family = planned.placed.cluster.family(clone);
     for (begin, done) in [(task::PROMOTE, task::PROMOTED), (task::DEMOTE, task::DEMOTED)] {
@@ -24,7 +24,7 @@ pub(crate) fn create(planned: &mut Planned, clone: ResourceIx) {
     }
 }
 
-/// Tells whether a resource's own action is going to happen.
+/// Returns `true` if the resource itself has a required action for `task`.
 fn is_planned(book: &Book, rsc: ResourceIx, task: Task) -> bool {
     book.of_resource(rsc).iter().any(|action| {
         let action = &book[*action];

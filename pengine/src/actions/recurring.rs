@@ -1,4 +1,4 @@
-//! Recurring operations: which ones go on, begin, or are cancelled. Most are monitors, but an agent may have others.
+//! Schedules and cancels recurring operations. Most are monitors, but an agent may define others.
 
 use cib::Element;
 
@@ -19,7 +19,7 @@ struct Recurring {
     role: Option<Role>,
 }
 
-/// Actions that the cluster has no task for, and that it does not repeat either.
+/// Operation names that are never scheduled as recurring, although they have no built-in task.
 const NEVER_REPEATED: [&str; 2] = ["", "meta-data"];
 
 /// Creates a resource's recurring operations.
@@ -31,7 +31,8 @@ pub(crate) fn create(planned: &mut Planned, rsc: ResourceIx) {
     let home = planned.home(rsc);
     let active = match home {
         None => false,
-        // a node in maintenance is left alone; others still look whether it runs there, too
+        // Schedule nothing on a node in maintenance. Other nodes still run their `role=Stopped`
+        // monitors.
         Some(node) if planned.cluster()[node].maintenance => false,
         Some(_) => one.next_role != Role::Stopped || !one.managed,
     };
@@ -40,8 +41,8 @@ pub(crate) fn create(planned: &mut Planned, rsc: ResourceIx) {
     let operations = operation::entries(cluster, rsc).into_iter();
     let operations: Vec<_> = operations.filter_map(|op| Some((read(&op)?, op))).collect();
     for (recurring, op) in &operations {
-        // results name no more than the key: of two that share it, neither could be told from the
-        // other, so neither runs
+        // Results identify an operation only by its key. If two operations share a key, their
+        // results are indistinguishable, so neither runs.
         let ambiguous =
             operations.iter().filter(|(other, _)| other.key == recurring.key).count() > 1;
         if ambiguous || operation::disabled(op) {
@@ -138,7 +139,7 @@ fn for_active(
     }
 }
 
-/// Operations with `role=Stopped` run on every node where the resource shall not.
+/// Schedules an operation with `role=Stopped` on every node except the resource's assigned node.
 fn for_inactive(
     cluster: &mut Cluster,
     book: &mut Book,

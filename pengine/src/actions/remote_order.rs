@@ -1,4 +1,5 @@
-//! Actions on remote and guest nodes wait for what the node's connection does, or go before it.
+//! Orders actions on remote and guest nodes relative to the start and stop of the node's
+//! connection.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
@@ -8,22 +9,23 @@ use crate::place::placing::Placed;
 use crate::state::action::{Book, Point, relation::*};
 use crate::state::cluster::Cluster;
 
-/// What can be done across a remote node's connection during this transition.
+/// The state of a remote node's connection during this transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Connection {
-    /// It is up where it is, and nothing is known against it.
+    /// The connection is active on a healthy node.
     Alive,
-    /// It can't be used where it is (its host is lost, or it is moving), but can be made elsewhere.
+    /// The connection is unusable because its host is lost or it is migrating, but it can be
+    /// started elsewhere.
     Resting,
-    /// It is nowhere now; whether it can be made shows once that is tried.
+    /// The connection is inactive, and it is not known yet whether it can be started.
     Unknown,
-    /// It is taken down in order, for good.
+    /// The connection is being stopped cleanly and will not be restarted.
     Stopped,
-    /// It is broken and won't be made again.
+    /// The connection has failed and will not be restarted.
     Failed,
 }
 
-/// Orders all actions on remote nodes, the newest first.
+/// Orders all actions on remote nodes, starting with the most recently created.
 pub(crate) fn all(planned: &mut Planned) {
     if planned.cluster().nodes.iter().all(|node| !node.remote) {
         return;
@@ -32,7 +34,7 @@ pub(crate) fn all(planned: &mut Planned) {
         let Placed { cluster, book, .. } = &mut planned.placed;
         let Some(rsc) = book[action].resource else { continue };
         if cluster[rsc].is_remote && book[action].task == task::CLEAR_FAILCOUNT {
-            // a connection is made again with a clean record
+            // Clear the connection's fail count before reconnecting.
             book.order(Point::Action(action), Point::of(rsc, task::START), ORDERED);
             continue;
         }
@@ -52,8 +54,8 @@ pub(crate) fn all(planned: &mut Planned) {
     }
 }
 
-/// A resource that moves to a remote node leaves its old place once the connection is up, so that
-/// it goes on running there when no connection can be made.
+/// Orders the stop of a resource that moves to a remote node after the start of that node's
+/// connection. If the connection cannot start, the resource keeps running on its current node.
 fn leave_after_connected(book: &mut Book, rsc: ResourceIx, node: NodeIx, connection: ResourceIx) {
     for stop in book.of_resource(rsc).iter().rev().copied().collect::<Vec<_>>() {
         if book[stop].task == task::STOP && book[stop].node != Some(node) {
@@ -62,18 +64,20 @@ fn leave_after_connected(book: &mut Book, rsc: ResourceIx, node: NodeIx, connect
     }
 }
 
-/// Orders an action after the start of what makes its node reachable.
+/// Orders an action after the start of `first`, a connection or container. `more` holds additional
+/// ordering flags.
 fn after_start(book: &mut Book, first: ResourceIx, action: ActionIx, more: u32) {
     let flags = GUEST_ALLOWED | UNRUNNABLE_FIRST_BLOCKS | more;
     book.order(Point::of(first, task::START), Point::Action(action), flags);
 }
 
-/// Orders an action before its node's connection is cut.
+/// Orders an action before the stop of the connection `then`. `more` holds additional ordering
+/// flags.
 fn before_stop(book: &mut Book, action: ActionIx, then: ResourceIx, more: u32) {
     book.order(Point::Action(action), Point::of(then, task::STOP), GUEST_ALLOWED | more);
 }
 
-/// Actions on a guest depend on what the guest runs in as well as on its connection.
+/// Orders an action on a guest node relative to the guest's container and connection.
 fn on_guest(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -89,12 +93,12 @@ fn on_guest(
     match book[action].task {
         task::CANCEL => {}
         task::START | task::PROMOTE => {
-            // what ran in a recovered container has to be recovered, too
+            // If the container is recovered, the resources in it must be recovered too.
             after_start(book, container, action, FIRST_IMPLIES_THEN);
             after_start(book, connection, action, 0);
         }
         task::STOP | task::DEMOTE | task::MIGRATE_TO | task::MIGRATE_FROM => {
-            // a failed container takes everything in it down by being stopped
+            // A failed container needs no ordering, because stopping it stops everything inside.
             if !container_failed {
                 before_stop(book, action, connection, 0);
             }
@@ -107,20 +111,20 @@ fn on_guest(
     }
 }
 
-/// Actions on a remote node depend on what becomes of its connection.
+/// Orders an action on a remote node according to the state of its connection.
 fn on_remote(planned: &mut Planned, action: ActionIx, node: NodeIx, connection: ResourceIx) {
     let state = state(planned, node, connection);
     let Placed { cluster, book, .. } = &mut planned.placed;
     match book[action].task {
         task::START | task::PROMOTE => {
-            // a connection that failed and is made again brings everything there up again
+            // Recovering a failed connection forces the resources on the node to restart.
             let more = if state == Connection::Failed { FIRST_IMPLIES_THEN } else { 0 };
             after_start(book, connection, action, more);
         }
         task::STOP | task::MIGRATE_TO | task::MIGRATE_FROM => match state {
             Connection::Alive => before_stop(book, action, connection, THEN_IMPLIES_FIRST),
             Connection::Failed => {
-                // only fencing can stop it
+                // Without a connection, only fencing can stop the resource.
                 let reason = "resources are active but connection is unrecoverable";
                 book.fence_node(cluster, node, reason, false);
             }
@@ -133,13 +137,14 @@ fn on_remote(planned: &mut Planned, action: ActionIx, node: NodeIx, connection: 
             }
         },
         task::DEMOTE => {
-            // a connection that is going down waits for the stop, hence for this, too
+            // A stopping connection needs no ordering here. It waits for the resource's stop, which
+            // follows the demote.
             if matches!(state, Connection::Resting | Connection::Unknown) {
                 after_start(book, connection, action, 0);
             }
         }
         _ if book[action].key.interval_ms > 0 => {
-            // a new connection does not know what the old one repeated
+            // Recurring operations must be started again on a new connection.
             after_start(book, connection, action, FIRST_IMPLIES_THEN);
         }
         what => {
@@ -148,7 +153,7 @@ fn on_remote(planned: &mut Planned, action: ActionIx, node: NodeIx, connection: 
                 book.fence_node(cluster, node, reason, false);
             }
             if state == Connection::Stopped && cluster.current_node(connection).is_some() {
-                // look, before nobody can any more
+                // Run the action while the connection is still up.
                 before_stop(book, action, connection, UNRUNNABLE_FIRST_BLOCKS);
             } else {
                 after_start(book, connection, action, 0);
@@ -157,7 +162,7 @@ fn on_remote(planned: &mut Planned, action: ActionIx, node: NodeIx, connection: 
     }
 }
 
-/// Tells whether a remote node can't be reached and won't be.
+/// Returns `true` if a remote node's connection has failed and will not be recovered.
 pub(crate) fn is_lost(planned: &Planned, node: NodeIx) -> bool {
     let host = &planned.cluster()[node];
     let connection = host.connection.filter(|_| planned.cluster().is_remote_node(node));
@@ -179,7 +184,7 @@ fn state(planned: &Planned, node: NodeIx, connection: ResourceIx) -> Connection 
             && rsc.reconnect_ms > 0
             && cluster[node].was_fenced
             && !crate::read::node_status::shutdown_requested(cluster, node);
-        // until the interval is over and a new attempt is made, nobody knows
+        // With a reconnect interval, the state is unknown until the next connection attempt.
         return if delayed { Connection::Unknown } else { Connection::Failed };
     }
     let Some(host) = host else { return Connection::Unknown };
@@ -193,10 +198,10 @@ fn state(planned: &Planned, node: NodeIx, connection: ResourceIx) -> Connection 
     Connection::Alive
 }
 
-/// The cluster node that carries out an action on a remote node.
+/// Returns the cluster node through which an action on a remote node is routed.
 ///
-/// While the connection moves, what must happen before it leaves its old host goes through that
-/// one, everything else through the new one. A partial migration has left already.
+/// If the connection moves, actions that must precede the move use the old host and all others use
+/// the new host. During a partial migration, all actions use the new host.
 pub(crate) fn router(planned: &Planned, action: ActionIx) -> Option<NodeIx> {
     let (cluster, book) = (&planned.placed.cluster, &planned.placed.book);
     let known = &book[action];
@@ -216,7 +221,7 @@ pub(crate) fn router(planned: &Planned, action: ActionIx) -> Option<NodeIx> {
     Some(if before_it_moves && !partial { began } else { ended })
 }
 
-/// A notification is about another task.
+/// Returns the task that a notify action reports on, or `own` for any other action.
 pub(crate) fn about(meta: &crate::state::action_meta::ActionMeta, own: Task) -> Option<Task> {
     match meta.get("notify_operation") {
         Some(operation) if own == task::NOTIFY => task::parse(operation),
@@ -224,7 +229,8 @@ pub(crate) fn about(meta: &crate::state::action_meta::ActionMeta, own: Task) -> 
     }
 }
 
-/// The mark that a resource's history is kept although its node leaves.
+/// Returns the resource's shutdown lock time if the action runs on the node that the resource is
+/// locked to. The lock preserves the resource's history while that node is down.
 pub(crate) fn shutdown_lock(
     cluster: &Cluster,
     rsc: ResourceIx,

@@ -1,4 +1,4 @@
-//! One entry of an operation history.
+//! Parses and orders the entries of a resource's operation history.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -9,17 +9,17 @@ use crate::basics::list_sort::list_sort;
 use crate::basics::task::{self, Task};
 use crate::basics::values;
 
-/// `ACTION:TRANSITION:TARGET_RC:UUID`, without the text at its end.
+/// The fields that the scheduler uses from a transition key, `ACTION:TRANSITION:TARGET_RC:UUID`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TransitionKey {
     pub(crate) transition: i64,
     pub(crate) target_rc: i32,
 }
 
-/// One `lrm_rsc_op`: what is asked often; the rest is read from the element.
+/// An `lrm_rsc_op` element, with its frequently used attributes already parsed.
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
-    /// None for one that means nothing here.
+    /// The operation's task, or `None` if the scheduler does not recognize its name.
     pub(crate) task: Option<Task>,
     pub(crate) interval_ms: u64,
     pub(crate) call_id: i64,
@@ -27,18 +27,18 @@ pub(crate) struct Entry {
     pub(crate) status: i32,
     pub(crate) last_change: Option<i64>,
     pub(crate) transition: Option<TransitionKey>,
-    /// Whether it says which node it is of.
+    /// `true` if the element has an `on_node` attribute.
     names_node: bool,
     pub(crate) xml: Arc<Element>,
 }
 
 impl Entry {
-    /// Reads an entry; none when it lacks what every entry has.
+    /// Parses an entry. Returns `None` if the `id` or `operation` attribute is missing.
     pub(crate) fn read(xml: &Arc<Element>) -> Option<Self> {
         let (mut id, mut task, mut transition) = (None, None, None);
         let (mut interval, mut call_id, mut rc, mut status) = (None, None, None, None);
         let (mut last_change, mut names_node) = (None, false);
-        // there are many entries, and much in each: one look at every attribute
+        // Histories are large, so read all attributes in a single pass.
         for (name, value) in xml.attributes() {
             match name {
                 "id" => id = Some(value),
@@ -70,13 +70,13 @@ impl Entry {
         })
     }
 
-    /// The entries of one resource's history, in the order of the document.
+    /// Returns the entries of a resource's history in document order.
     pub(crate) fn all(history: &Element) -> impl Iterator<Item = Self> {
         history.shared_children().filter(|op| op.name() == "lrm_rsc_op").filter_map(Self::read)
     }
 
-    /// The entries of one resource's history on one node, the oldest first. Of two that nothing orders, the later
-    /// one in the document is the older.
+    /// Returns the entries of a resource's history on one node, oldest first. Entries that compare
+    /// equal are in reverse document order.
     pub(crate) fn in_order(history: &Element) -> Vec<Self> {
         let mut entries: Vec<Self> = Self::all(history).collect();
         entries.reverse();
@@ -84,7 +84,7 @@ impl Entry {
         entries
     }
 
-    /// The name of the operation.
+    /// Returns the name of the operation.
     pub(crate) fn task_name(&self) -> &str {
         self.xml.get("operation").unwrap_or_default()
     }
@@ -93,54 +93,55 @@ impl Entry {
         self.xml.id().unwrap_or_default()
     }
 
-    /// The operation's key as recorded.
+    /// Returns the recorded operation key, or the entry's id if there is none.
     pub(crate) fn key(&self) -> &str {
         self.xml.get("operation_key").unwrap_or_else(|| self.id())
     }
 
-    /// What the agent said about a failure.
+    /// Returns the failure reason that the agent reported, or an empty string.
     pub(crate) fn exit_reason(&self) -> &str {
         self.xml.get("exit-reason").unwrap_or_default()
     }
 
-    /// The node that the entry says it is of.
+    /// Returns the entry's `on_node` attribute.
     fn node(&self) -> Option<&str> {
-        // (hardly one does, and to look for what is not there is a look at everything)
+        // Few entries have the attribute, and looking up a missing attribute scans all the others.
         self.names_node.then(|| self.xml.get("on_node")).flatten()
     }
 
-    /// The transition that the operation was part of, and its controller, as the result repeats them.
+    /// Returns the transition key and the controller's UUID from the `transition-magic` attribute.
     fn result_key(&self) -> Option<(TransitionKey, &str)> {
         parse_key(self.xml.get("transition-magic")?.split_once(';')?.1)
     }
 
-    /// How its execution went, as recorded, whatever it is taken for.
+    /// Returns the execution status as recorded in the CIB, even if the `status` field has been
+    /// remapped.
     pub(crate) fn recorded_status(&self) -> i32 {
         let recorded = self.xml.get("op-status").and_then(values::number);
         recorded.and_then(|n| i32::try_from(n).ok()).unwrap_or(self.status)
     }
 
-    /// A failure that is kept beside what came after it.
+    /// Returns `true` if this is the `last_failure` entry, which is kept alongside later results.
     pub(crate) fn is_last_failure(&self) -> bool {
         self.id().ends_with("_last_failure_0")
     }
 
-    /// A check whether the resource is running, before anything is known.
+    /// Returns `true` if this is a probe (a non-recurring monitor).
     pub(crate) fn is_probe(&self) -> bool {
         self.task == Some(task::MONITOR) && self.interval_ms == 0
     }
 
-    /// The exit status that was expected; negative when it is not known.
+    /// Returns the expected exit code, or -1 if it is unknown.
     pub(crate) fn expected(&self) -> i32 {
         self.transition.as_ref().map_or(-1, |key| key.target_rc)
     }
 }
 
-/// Tells which of two entries was made later.
+/// Compares two entries by age. The older entry is `Less`.
 ///
-/// Each node counts its own calls, so times decide between entries of different nodes. `same_node` tells
-/// whether two entries that don't name their node are of the same one; one that names its node and one
-/// that does not count as entries of different nodes. Of a pending entry only the transition is known.
+/// Entries of the same node are compared by call id, entries of different nodes by time, and
+/// pending entries by transition. `same_node` applies only if neither entry names its node. If
+/// exactly one names its node, they count as entries of different nodes.
 pub(crate) fn compare(a: &Entry, b: &Entry, same_node: bool) -> Ordering {
     let same_node = match (a.node(), b.node()) {
         (Some(a), Some(b)) => a.eq_ignore_ascii_case(b),
@@ -166,7 +167,8 @@ pub(crate) fn compare(a: &Entry, b: &Entry, same_node: bool) -> Ordering {
         return Ordering::Equal;
     };
     if a_controller != b_controller || a_key.transition == b_key.transition {
-        // pending operations don't outlive a controller: the other one is older
+        // A pending operation does not outlive its controller, so the completed entry is the older
+        // one.
         if b_call == -1 {
             Ordering::Less
         } else if a_call == -1 {
@@ -182,24 +184,24 @@ pub(crate) fn compare(a: &Entry, b: &Entry, same_node: bool) -> Ordering {
     }
 }
 
-/// Reads a transition key, and the controller's name at its end.
+/// Parses a transition key. Also returns the controller's UUID, which is the last field.
 fn parse_key(text: &str) -> Option<(TransitionKey, &str)> {
     let mut parts = text.splitn(4, ':');
     let _action = parts.next()?;
     let transition = parts.next()?.parse().ok()?;
     let third = parts.next()?;
     match parts.next() {
-        // (without a controller nobody can have made it)
+        // A key without a controller UUID is invalid.
         Some("") => None,
         Some(controller) => {
             Some((TransitionKey { transition, target_rc: third.parse().ok()? }, controller))
         }
-        // very old keys have no target
+        // Very old keys have no expected exit code.
         None => Some((TransitionKey { transition, target_rc: -1 }, third)),
     }
 }
 
-/// A name without an instance's number.
+/// Strips the clone instance suffix, such as `:0`, from a resource id.
 pub(crate) fn base_name(id: &str) -> &str {
     match id.rsplit_once(':') {
         Some((base, number))

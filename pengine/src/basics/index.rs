@@ -1,9 +1,9 @@
-//! Small integers that name nodes, resources and actions inside one run.
+//! Typed indices for nodes, resources, actions and constraints, valid within one scheduler run.
 
 use std::num::NonZeroU32;
 
-/// Declares an index type and its use on vectors: it counts from one inside, so that no index takes
-/// no room beside one.
+/// Declares an index type. The value is stored as position plus one, so that an `Option` of the
+/// index needs no extra space.
 macro_rules! index {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
@@ -11,13 +11,13 @@ macro_rules! index {
         pub(crate) struct $name(NonZeroU32);
 
         impl $name {
-            /// Names the element at a position.
+            /// Creates the index for a zero-based position.
             pub(crate) fn at(position: usize) -> Self {
                 let count = u32::try_from(position + 1).ok().and_then(NonZeroU32::new);
                 Self(count.unwrap_or(NonZeroU32::MAX))
             }
 
-            /// Returns the position.
+            /// Returns the zero-based position.
             pub(crate) fn position(self) -> usize {
                 self.0.get() as usize - 1
             }
@@ -26,22 +26,22 @@ macro_rules! index {
 }
 
 index! {
-    /// A node.
+    /// The index of a node.
     NodeIx
 }
 index! {
-    /// A resource of any kind.
+    /// The index of a resource of any kind.
     ResourceIx
 }
 index! {
-    /// An action.
+    /// The index of an action.
     ActionIx
 }
 index! {
-    /// A colocation.
+    /// The index of a colocation.
     ColocationIx
 }
 index! {
-    /// What a location constraint, or one of its rules, gives to nodes.
+    /// The index of the node scores from one location constraint or one of its rules.
     LocationIx
 }

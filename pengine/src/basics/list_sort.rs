@@ -1,17 +1,17 @@
-//! A merge sort whose result is defined for comparisons that are no strict order.
+//! A merge sort with a well-defined result even if the comparison is not a total order.
 //!
-//! Several comparisons of the scheduler are not transitive; what they lead to depends on the
-//! algorithm. This one cuts the list in the middle (the first half is the shorter one) and takes
-//! the left element when the comparison is not greater, as the established scheduler's does.
+//! Several of the scheduler's comparisons are not transitive, so the result depends on the
+//! algorithm. This sort matches Pacemaker's: it splits the list in the middle, with the shorter
+//! half first, and takes the left element unless it compares greater.
 
 use std::cmp::Ordering;
 
-/// Sorts stably, top down.
+/// Sorts a list with a stable top-down merge sort.
 pub(crate) fn list_sort<T: Clone>(list: &mut [T], compare: &mut impl FnMut(&T, &T) -> Ordering) {
     sort_with(list, &mut Vec::with_capacity(list.len() / 2), compare);
 }
 
-/// Sorts with room for the left half.
+/// Sorts recursively, using `left` as scratch space for the left half.
 fn sort_with<T: Clone>(
     list: &mut [T],
     left: &mut Vec<T>,
@@ -28,7 +28,7 @@ fn sort_with<T: Clone>(
     let (mut l, mut r) = (0, middle);
     for at in 0..list.len() {
         if l == left.len() {
-            // what is left of the right half is in its place
+            // The rest of the right half is already in place.
             break;
         }
         if r == list.len() || compare(&left[l], &list[r]) != Ordering::Greater {
@@ -41,7 +41,7 @@ fn sort_with<T: Clone>(
     }
 }
 
-/// Compares names so that runs of digits count as numbers.
+/// Compares names case-insensitively, treating runs of digits as numbers.
 pub(crate) fn compare_names(a: &str, b: &str) -> Ordering {
     let (mut a, mut b) = (a.as_bytes(), b.as_bytes());
     loop {
@@ -70,7 +70,7 @@ pub(crate) fn compare_names(a: &str, b: &str) -> Ordering {
     }
 }
 
-/// Splits off a run of digits, without its leading zeros.
+/// Splits `text` into its leading digits, without leading zeros, and the remainder.
 fn take_digits(text: &[u8]) -> (&[u8], &[u8]) {
     let end = text.iter().position(|c| !c.is_ascii_digit()).unwrap_or(text.len());
     let (digits, rest) = text.split_at(end);

@@ -1,31 +1,31 @@
-//! Where the transition graph goes while it is written: into a tree, as text, or nowhere.
+//! Output sinks for the transition graph: an element tree, XML text, or no output.
 
 use std::io;
 
 use cib::{Element, XmlStream};
 
-/// Takes elements as they are told: the innermost open one gets the attributes and children.
+/// A streaming XML sink. Attributes and children are added to the innermost open element.
 pub trait Markup {
-    /// What has come of it in the end.
+    /// The output that `finish` returns.
     type Done
     where
         Self: Sized;
 
-    /// Begins an element.
+    /// Opens an element.
     fn open(&mut self, name: &'static str);
-    /// Gives the element that was just begun an attribute; each name comes once.
+    /// Adds an attribute to the element that was just opened. Each name may be added only once.
     fn attribute(&mut self, name: &str, value: &str);
-    /// As [`Self::attribute`], with a value that is these pieces in a row.
+    /// Like [`Self::attribute`], but the value is the concatenation of `pieces`.
     fn attribute_of(&mut self, name: &str, pieces: &[&str]);
-    /// Ends the innermost element.
+    /// Closes the innermost open element.
     fn close(&mut self);
-    /// Ends the document.
+    /// Ends the document and returns the output.
     fn finish(self) -> Self::Done
     where
         Self: Sized;
 }
 
-/// A number's decimal digits, without a piece of memory for them.
+/// A number formatted in decimal without a heap allocation.
 #[derive(Debug)]
 pub(crate) struct Digits {
     all: [u8; 20],
@@ -55,7 +55,7 @@ impl Digits {
     }
 }
 
-/// A tree, for who looks into the graph.
+/// A sink that builds an element tree, for callers that inspect the graph.
 #[derive(Debug, Default)]
 pub struct Tree {
     open: Vec<Element>,
@@ -116,7 +116,7 @@ impl<W: io::Write> Markup for XmlStream<W> {
     }
 }
 
-/// Nowhere: the graph is not wanted.
+/// A sink that discards the graph.
 impl Markup for () {
     type Done = ();
 

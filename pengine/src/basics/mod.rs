@@ -1,6 +1,6 @@
-//! Small types, and how texts of the CIB are read as values.
+//! Basic types, and parsers for values in the CIB.
 //!
-//! Nothing here knows a cluster, so every other folder may use it.
+//! Nothing here depends on the cluster state, so every other module may use it.
 
 pub(crate) mod entry;
 pub(crate) mod index;
@@ -15,5 +15,5 @@ pub(crate) mod rules;
 pub(crate) mod task;
 pub(crate) mod values;
 
-/// A list that mostly has one element, and then needs no allocation.
+/// A list that stores a single element without allocating.
 pub(crate) type Few<T> = smallvec::SmallVec<[T; 1]>;

@@ -1,6 +1,6 @@
-//! The codes of [`model::codes`] as numbers: a history may have numbers that are no known code.
+//! The codes of [`model::codes`] as plain integers, because a history may contain unknown codes.
 
-/// Exit statuses with a meaning of their own.
+/// OCF exit codes that the scheduler treats specially.
 pub(crate) mod rc {
     use model::OcfCode;
 
@@ -17,7 +17,7 @@ pub(crate) mod rc {
     pub(crate) const DEGRADED_PROMOTED: i32 = OcfCode::DegradedPromoted.code();
 }
 
-/// How an execution went.
+/// Execution status codes.
 pub(crate) mod exec {
     use model::ExecStatus;
 

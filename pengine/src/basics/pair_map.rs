@@ -1,42 +1,42 @@
-//! A small map of texts: most resources, actions and instances have a handful of them each, for
-//! which a tree's first node would be ten times too large.
+//! A compact string map.
+//!
+//! Most resources, actions and instances have only a few pairs, for which a single B-tree node
+//! would be ten times too large.
 
 /// Name/value pairs, sorted by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Pairs(Vec<(String, String)>);
 
-/// Up to so many pairs are looked through one after the other.
+/// The maximum number of pairs for which `get` uses a linear search.
 const FEW: usize = 16;
 
 impl Pairs {
-    /// No pairs.
     pub(crate) fn new() -> Self {
         Self::default()
     }
 
     fn find(&self, name: &str) -> Result<usize, usize> {
-        // names often come in order
+        // Names are often inserted in sorted order, so check the end first.
         match self.0.last() {
             Some((last, _)) if last.as_str() < name => Err(self.0.len()),
             _ => self.0.binary_search_by(|(known, _)| known.as_str().cmp(name)),
         }
     }
 
-    /// Returns a value.
     pub(crate) fn get(&self, name: &str) -> Option<&String> {
-        // texts differ mostly in length already, so that few are looked at where there are few
+        // A linear search is faster for a small map, because most comparisons end at the length
+        // check.
         if self.0.len() <= FEW {
             return self.0.iter().find(|(known, _)| known == name).map(|(_, value)| value);
         }
         self.find(name).ok().map(|at| &self.0[at].1)
     }
 
-    /// Tells whether there is a value.
     pub(crate) fn contains_key(&self, name: &str) -> bool {
         self.get(name).is_some()
     }
 
-    /// Sets a value and returns the one before.
+    /// Sets a value and returns the previous one.
     pub(crate) fn insert(&mut self, name: String, value: String) -> Option<String> {
         match self.find(&name) {
             Ok(at) => Some(std::mem::replace(&mut self.0[at].1, value)),
@@ -47,7 +47,7 @@ impl Pairs {
         }
     }
 
-    /// Sets a value where there is none.
+    /// Inserts a value unless the name is already present.
     pub(crate) fn set_default(&mut self, name: String, value: impl Into<String>) {
         if let Err(at) = self.find(&name) {
             self.put(at, name, value.into());
@@ -55,14 +55,14 @@ impl Pairs {
     }
 
     fn put(&mut self, at: usize, name: String, value: String) {
-        // of many there is one pair and no more: a vector alone would make room for four
+        // Many maps hold only one pair, and `Vec` would allocate room for four by default.
         if self.0.len() == self.0.capacity() {
             self.0.reserve_exact(self.0.len().max(1));
         }
         self.0.insert(at, (name, value));
     }
 
-    /// All pairs whose names begin in a way, by name.
+    /// Returns the pairs whose names begin with `start`, sorted by name.
     pub(crate) fn beginning_with<'a>(
         &'a self,
         start: &'a str,
@@ -77,23 +77,22 @@ impl Pairs {
         self.find(name).ok().map(|at| self.0.remove(at).1)
     }
 
-    /// Keeps the pairs that a condition holds for.
+    /// Keeps only the pairs for which `keep` returns `true`.
     pub(crate) fn retain(&mut self, mut keep: impl FnMut(&String, &mut String) -> bool) {
         self.0.retain_mut(|(name, value)| keep(name, value));
     }
 
-    /// Tells whether there are none.
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// All pairs by name.
+    /// Returns an iterator over the pairs, sorted by name.
     pub(crate) fn iter(&self) -> Iter<'_> {
         self.0.iter().map(|(name, value)| (name, value))
     }
 }
 
-/// Goes through pairs by name.
+/// An iterator over the pairs, sorted by name.
 type Iter<'a> = std::iter::Map<
     std::slice::Iter<'a, (String, String)>,
     fn(&'a (String, String)) -> (&'a String, &'a String),

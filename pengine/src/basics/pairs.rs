@@ -5,8 +5,10 @@ use cib::Element;
 use crate::basics::list_sort::list_sort;
 use crate::basics::rules::{Context, NextChange, Pairs, any_holds};
 
-/// Adds the pairs of all sets with this name under `parent` whose rules hold, higher scores first;
-/// what is there already stays. `first` is the id of a set that goes before all others.
+/// Adds to `out` the pairs from all `set_name` children of `parent` whose rules are satisfied.
+///
+/// Values already in `out` are kept. The set with the id `first` takes precedence, followed by the
+/// others in descending order of score.
 pub(crate) fn collect<'a>(
     parent: &'a Element,
     set_name: &str,
@@ -21,7 +23,7 @@ pub(crate) fn collect<'a>(
         let score = set.get("score").and_then(crate::basics::values::score).unwrap_or_default();
         sets.push((i64::from(score.value()), set));
     }
-    // of sets with the same score the last one in the document wins
+    // Among sets with the same score, the last one in the CIB wins.
     sets.reverse();
     list_sort(&mut sets, &mut |a, b| {
         let is_first = |set: &Element| first.is_some() && set.id() == first;
@@ -31,7 +33,7 @@ pub(crate) fn collect<'a>(
         if !any_holds(set, context, next) {
             continue;
         }
-        // very old documents wrap the pairs in <attributes>
+        // Very old CIBs wrap the pairs in an `<attributes>` element.
         let holder = set.child("attributes").unwrap_or(set);
         for pair in holder.children().filter(|child| child.name() == "nvpair") {
             let Some(pair) = context.resolve(pair) else { continue };

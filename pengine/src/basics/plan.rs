@@ -1,71 +1,70 @@
-//! What a run answers: graph, scores, dot, and a typed report.
+//! The options and results of a scheduler run: graph, scores, Graphviz output and report.
 
 use cib::Element;
 use serde::{Deserialize, Serialize};
 
-/// How much a message matters.
+/// The severity of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Level {
-    /// The plan can't be what the document means.
+    /// The plan cannot match the intent of the configuration.
     Error,
-    /// Something is not as it should be.
+    /// A problem that needs attention.
     Warning,
-    /// Worth knowing.
+    /// A normal but significant condition.
     Notice,
-    /// For those who look closely.
+    /// A detail that is useful for diagnosis.
     Info,
 }
 
-/// Something to tell a person.
+/// A message from the scheduler to the user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
-    /// How much it matters.
     pub level: Level,
-    /// One sentence.
+    /// The message, as a single sentence.
     pub text: String,
 }
 
 /// One line of the transition summary.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlannedAction {
-    /// `Start`, `Move`, `Fence (reboot)`, …
+    /// The kind of action, such as `Start`, `Move` or `Fence (reboot)`.
     pub verb: String,
-    /// The resource, or the node of a fencing.
+    /// The resource id, or the node name for a fencing action.
     pub subject: String,
-    /// What stands between parentheses: nodes and roles.
+    /// The nodes and roles, as printed in parentheses.
     pub details: String,
-    /// Where the resource is left, where it has been active.
+    /// The node on which the resource is currently active and which it leaves.
     #[serde(default)]
     pub source: Option<String>,
-    /// Where it will be.
+    /// The node on which the resource will run.
     #[serde(default)]
     pub destination: Option<String>,
-    /// Its role, where roles are told.
+    /// The resource's role, if the summary shows roles.
     #[serde(default)]
     pub role: Option<String>,
-    /// Its role afterwards, where that is another.
+    /// The resource's new role, if it changes.
     #[serde(default)]
     pub next_role: Option<String>,
-    /// Why, in the words of the summary.
+    /// The reason for the action, as printed in the summary.
     pub reason: Option<String>,
-    /// It can't be done.
+    /// `true` if the action cannot be executed.
     pub blocked: bool,
-    /// The line as it is printed, without its bullet.
+    /// The printed line, without its bullet.
     pub line: String,
 }
 
-/// What the plan is for people and for the controller.
+/// A structured summary of a plan, for users and for the controller.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     /// The transition summary, in order.
     pub actions: Vec<PlannedAction>,
-    /// Warnings and the like, in the order they came up.
+    /// The scheduler's messages, in the order in which they were produced.
     pub messages: Vec<Message>,
-    /// Seconds since the epoch at which the plan may change by itself.
+    /// The time at which the plan may change without a CIB change, in seconds since the epoch.
     pub recheck_by: Option<i64>,
-    /// Resource instances that are disabled.
+    /// The number of disabled resource instances.
     pub disabled: usize,
-    /// Resource instances blocked by failures.
+    /// The number of resource instances that are blocked by failures.
     pub blocked: usize,
 }
 
@@ -75,83 +74,78 @@ impl Report {
         serde_json::to_string(self).unwrap_or_default()
     }
 
-    /// Reads a report from JSON.
-    ///
-    /// # Errors
-    /// A text that is no report.
+    /// Parses a report from JSON.
     pub fn from_json(text: &str) -> Result<Self, serde_json::Error> {
         serde_json::from_str(text)
     }
 }
 
-/// How much of the graph is written for graphviz.
+/// The amount of the graph to include in the Graphviz output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Dot {
-    /// Nothing.
+    /// No Graphviz output.
     #[default]
     None,
-    /// What must be done, and what can't.
+    /// Required and unrunnable actions.
     Needed,
-    /// What needn't be done as well.
+    /// All actions, including optional ones.
     All,
 }
 
-/// How to run.
+/// Options for a scheduler run.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Seconds east of UTC of the times that the document writes without an offset: local time at
-    /// present.
+    /// The UTC offset, in seconds east, for times in the CIB that have no offset. This is the
+    /// current local offset.
     pub utc_offset: i64,
-    /// Seconds east of UTC of the moment the plan is for, whose hours and days rules look at;
-    /// `utc_offset` where nothing is given.
+    /// The UTC offset, in seconds east, used for the current hour and day when rules are evaluated.
+    /// Defaults to `utc_offset`.
     pub now_offset: Option<i64>,
-    /// Number of the transition; 1 when not given.
+    /// The transition number. Defaults to 1.
     pub transition: Option<u64>,
-    /// Write the scores listing, too.
+    /// `true` to produce the scores listing.
     pub scores: bool,
-    /// Write the utilization listing, too.
+    /// `true` to produce the utilization listing.
     pub utilization: bool,
-    /// Write the graph for graphviz, too.
+    /// The amount of Graphviz output to produce.
     pub dot: Dot,
-    /// Ignore the document's `execution-date`: the time given is meant (`-t`).
+    /// `true` if the caller chose the time explicitly (`-t`), in which case the CIB's
+    /// `execution-date` is ignored.
     pub time_is_set: bool,
-    /// The document may come from a report in which secrets are masked: a resource whose parameters differ in
-    /// secrets only does not count as changed.
+    /// `true` if the CIB may come from a report with masked secrets. A resource whose parameters
+    /// differ only in secrets then does not count as changed.
     pub secrets_are_masked: bool,
-    /// The process ends after this plan: what it was made from is left to the end of the process,
-    /// for taking it apart piece by piece takes a tenth of the time of a plan.
+    /// `true` if the process exits after this run. The scheduler then leaks its working data,
+    /// because freeing it takes about a tenth of the run time.
     pub is_last: bool,
 }
 
 /// A line of the utilization listing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UtilizationLine {
-    /// How many lines of the scores listing come before it.
+    /// The number of lines of the scores listing that precede this line.
     pub after: usize,
-    /// What a node has free, or what a resource takes of it.
+    /// A description of a node's free capacity or of a resource's usage.
     pub text: String,
 }
 
-/// One decision.
+/// The result of one scheduler run.
 #[derive(Clone, Debug)]
 pub struct Plan<Graph = Element> {
-    /// `<transition_graph …>`, or what the writing of it came to.
+    /// The `transition_graph` element, or the output of the sink that it was written to.
     pub graph: Graph,
-    /// The scores listing, a line each, if the options asked for it.
+    /// The lines of the scores listing. Empty unless requested in the options.
     pub scores: Vec<String>,
-    /// The utilization listing, if the options asked for it.
+    /// The lines of the utilization listing. Empty unless requested in the options.
     pub utilization: Vec<UtilizationLine>,
-    /// The graph for graphviz, as much of it as the options asked for.
+    /// The Graphviz output. Empty unless requested in the options.
     pub dot: String,
-    /// Typed facts.
+    /// The transition summary and the scheduler's messages.
     pub report: Report,
 }
 
 impl<Graph> Plan<Graph> {
-    /// Makes something else of the graph.
-    ///
-    /// # Errors
-    /// As `make` says.
+    /// Converts the graph with a fallible function, keeping all other fields.
     pub fn try_map<Other, Error>(
         self,
         make: impl FnOnce(Graph) -> Result<Other, Error>,

@@ -1,23 +1,23 @@
-//! What a resource can be doing on a node.
+//! Resource roles.
 
-/// A resource's role; later ones are "more" active.
+/// A resource's role. The variants are ordered from least to most active.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Role {
-    /// Not known (or: no wish).
+    /// Unknown or unspecified.
     #[default]
     Unknown,
     /// Not running.
     Stopped,
     /// Running.
     Started,
-    /// Running, not promoted, in a promotable clone.
+    /// Running as an unpromoted instance of a promotable clone.
     Unpromoted,
-    /// Running, promoted.
+    /// Running as a promoted instance.
     Promoted,
 }
 
 impl Role {
-    /// Reads a role's name, old names included.
+    /// Parses a role name, including the legacy names.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let is = |name: &str| text.eq_ignore_ascii_case(name);
         if is("Stopped") {
@@ -35,7 +35,7 @@ impl Role {
         }
     }
 
-    /// Returns the role's current name.
+    /// Returns the role's name, never the legacy one.
     pub(crate) fn text(self) -> &'static str {
         match self {
             Self::Unknown => "Unknown",

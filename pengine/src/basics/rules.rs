@@ -1,4 +1,4 @@
-//! Rules: whether a constraint or a set of values applies here and now.
+//! Evaluates CIB rules, which determine whether a constraint or a set of values applies.
 
 use std::cell::Cell;
 use std::cmp::Ordering;
@@ -11,32 +11,33 @@ use crate::basics::role::Role;
 
 pub(crate) use crate::basics::pair_map::Pairs;
 
-/// What rules are evaluated against.
+/// The inputs for evaluating a rule.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Context<'a> {
-    /// Seconds since the epoch.
+    /// The current time in seconds since the epoch.
     pub(crate) now: i64,
-    /// Where that is, and where the document's times are.
+    /// The UTC offsets of the current time and of times in the CIB.
     pub(crate) zone: Zone,
-    /// The node's attributes, `#uname` and the like included.
+    /// The node's attributes, including built-in ones such as `#uname`.
     pub(crate) node: Option<&'a Pairs>,
-    /// Is set when the answer depends on the node.
+    /// A flag that evaluation sets if the result depends on the node.
     pub(crate) asked_node: Option<&'a Cell<bool>>,
-    /// The resource's parameters and meta-attributes, for `value-source`.
+    /// The resource's parameters, for `value-source="param"`.
     pub(crate) parameters: Option<&'a Pairs>,
     pub(crate) meta: Option<&'a Pairs>,
-    /// The resource, for the class, provider and type of its agent.
+    /// The resource's element, which provides its agent's class, provider and type.
     pub(crate) resource: Option<&'a Element>,
-    /// Name and interval of the operation.
+    /// The operation's name and its interval in milliseconds.
     pub(crate) operation: Option<(&'a str, u64)>,
-    /// Role that the rule is evaluated for.
+    /// The role for which the rule is evaluated.
     pub(crate) role: Option<Role>,
-    /// The document, for references.
+    /// The CIB, for resolving `id-ref` attributes.
     pub(crate) document: Option<&'a Element>,
 }
 
 impl<'a> Context<'a> {
-    /// Follows an `id-ref`.
+    /// Returns the element that `element` refers to by `id-ref`, or `element` itself if it has no
+    /// `id-ref`.
     pub(crate) fn resolve(&self, element: &'a Element) -> Option<&'a Element> {
         match (element.get("id-ref"), self.document) {
             (Some(reference), Some(document)) => document
@@ -53,9 +54,9 @@ impl<'a> Context<'a> {
 /// Offsets from UTC, in seconds east.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Zone {
-    /// Of times that the document writes without one.
+    /// The offset for times in the CIB that do not specify one.
     written: i64,
-    /// Of the moment the plan is for.
+    /// The offset at the time for which the plan is made.
     shown: i64,
 }
 
@@ -65,25 +66,25 @@ impl Zone {
         Self { written, shown: options.now_offset.unwrap_or(written) }
     }
 
-    /// Reads a time of the document.
+    /// Parses a time from the CIB.
     pub(crate) fn read(self, text: &str, now: i64) -> Option<Moment> {
         Moment::parse(text, Moment { seconds: now, offset: self.written })
     }
 
-    /// Returns what a calendar shows at a moment.
+    /// Converts a timestamp to the local date and time.
     fn show(self, now: i64) -> Civil {
         Moment { seconds: now, offset: self.shown }.civil()
     }
 }
 
-/// Notes when the answer may change.
+/// The earliest time at which a rule's result may change, in seconds since the epoch.
 pub(crate) type NextChange = Option<i64>;
 
 fn sooner(next: &mut NextChange, when: i64) {
     *next = Some(next.map_or(when, |known| known.min(when)));
 }
 
-/// Evaluates a rule; how deep rules may nest is bounded by the document's depth.
+/// Evaluates a rule. The recursion is bounded by the depth of the CIB.
 pub(crate) fn holds(rule: &Element, context: &Context<'_>, next: &mut NextChange) -> bool {
     let any = rule.get("boolean-op").is_some_and(|op| op.eq_ignore_ascii_case("or"));
     let mut result = !any;
@@ -110,7 +111,7 @@ pub(crate) fn holds(rule: &Element, context: &Context<'_>, next: &mut NextChange
     result
 }
 
-/// Evaluates all rules of an element; one that holds is enough, none at all holds.
+/// Returns `true` if an element has no rules or at least one of its rules is satisfied.
 pub(crate) fn any_holds(element: &Element, context: &Context<'_>, next: &mut NextChange) -> bool {
     let mut rules = element.children_named("rule").peekable();
     if rules.peek().is_none() {
@@ -193,11 +194,11 @@ fn compare_as(a: Option<&str>, b: Option<&str>, kind: &str) -> Ordering {
         "version" => return compare_versions(a, b),
         _ => {}
     }
-    // what can't be read as its type is compared as text
+    // Values that cannot be parsed as the given type are compared as strings.
     a.to_ascii_lowercase().cmp(&b.to_ascii_lowercase())
 }
 
-/// Compares versions by their numbers; a missing part counts as 0.
+/// Compares dotted versions numerically. A missing component counts as 0.
 pub(crate) fn compare_versions(a: &str, b: &str) -> Ordering {
     let parts = |text: &str| -> Vec<i64> {
         text.split('.').map(|part| crate::basics::values::number(part).unwrap_or(0)).collect()
@@ -271,7 +272,7 @@ fn date_expression(element: &Element, context: &Context<'_>, next: &mut NextChan
 }
 
 fn length_of(duration: &Element) -> Duration {
-    // far beyond any calendar, and far from where sums of them end
+    // This limit exceeds any realistic duration but keeps the sums below from overflowing.
     const MOST: i64 = 10_000_000_000;
     let number = |name: &str| duration.get(name).and_then(crate::basics::values::number);
     let of = |name: &str| number(name).map_or(0, |count| count.clamp(-MOST, MOST));

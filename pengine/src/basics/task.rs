@@ -1,16 +1,16 @@
-//! Names of what actions do, and of the points in time that pseudo-actions stand for.
+//! Tasks: the names of actions and pseudo-actions, such as `start` or `stopped`.
 
 use std::cmp::Ordering;
 use std::fmt;
 use std::ops::Deref;
 use std::sync::{PoisonError, RwLock};
 
-/// A task: the place of its name, as it stands in keys and graphs, among all there are. There are
-/// many actions, and they are asked for their tasks all the time.
+/// An interned action name, such as `start`. It is stored as an index because tasks are compared
+/// very often.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Task(u16);
 
-/// Declares tasks and the table of their names.
+/// Declares the task constants and the table of their names.
 macro_rules! tasks {
     ($($name:ident = $text:literal,)*) => {
         #[allow(non_camel_case_types, reason = "counts the constants below")]
@@ -19,7 +19,7 @@ macro_rules! tasks {
 
         $(pub(crate) const $name: Task = Task(Place::$name as u16);)*
 
-        /// The names of all tasks but notifications and agents' own.
+        /// The names of the built-in tasks, excluding notifications.
         const NAMES: [&str; Place::Count as usize] = [$($text,)*];
     };
 }
@@ -52,18 +52,19 @@ tasks! {
     PROBE_COMPLETE = "probe_complete",
 }
 
-/// Names of recurring operations that only agents know, such as `backup`, in the order in which configurations had
-/// them. They are few, and are kept for good.
+/// The interned names of agent-defined recurring operations, such as `backup`, in the order first
+/// seen. There are few, so they are never freed.
 static OWN_NAMES: RwLock<Vec<&'static str>> = RwLock::new(Vec::new());
 
-/// The place of the first of them.
+/// The index of the first agent-defined task.
 const FIRST_OWN: usize = NAMES.len() + NOTIFICATIONS.len();
 
-/// How many there may be.
+/// The maximum number of agent-defined tasks.
 const OWN_MAX: usize = u16::MAX as usize - FIRST_OWN;
 
 impl Ord for Task {
-    /// Orders agents' own tasks by name: their places depend on what this process has read before.
+    /// Orders agent-defined tasks by name, because their indices depend on which CIBs this process
+    /// has read before.
     fn cmp(&self, other: &Self) -> Ordering {
         if self.is_own() && other.is_own() {
             self.name().cmp(other.name())
@@ -100,7 +101,6 @@ impl fmt::Debug for Task {
 }
 
 impl Task {
-    /// The task's name.
     pub(crate) fn name(self) -> &'static str {
         let place = usize::from(self.0);
         if let Some(name) = NAMES.get(place) {
@@ -112,29 +112,30 @@ impl Task {
         }
     }
 
-    /// The notification in a place of the table.
+    /// Returns the task for an index into `NOTIFICATIONS`.
     fn notification(place: usize) -> Self {
         Self(u16::try_from(NAMES.len() + place).unwrap_or(NOTIFY.0))
     }
 
-    /// Tells whether it is a point in time of a notification.
+    /// Returns `true` for a notification task, such as `pre_notify_start`.
     pub(crate) fn is_notification(self) -> bool {
         (NAMES.len()..FIRST_OWN).contains(&usize::from(self.0))
     }
 
-    /// Tells whether only an agent knows what it does.
+    /// Returns `true` if the task is defined by an agent rather than built in.
     pub(crate) fn is_own(self) -> bool {
         usize::from(self.0) >= FIRST_OWN
     }
 }
 
-/// Finds a task by the name that keys in a document have.
+/// Returns the built-in task with the given name, as used in operation keys.
 pub(crate) fn parse(text: &str) -> Option<Task> {
     let place = NAMES.iter().position(|name| *name == text)?;
     u16::try_from(place).ok().map(Task).filter(|task| *task != PROBE_COMPLETE)
 }
 
-/// Finds the task of an operation. Agents may have names of their own for those that recur.
+/// Returns the task for an operation. An unknown name is interned as an agent-defined task if the
+/// operation is recurring.
 pub(crate) fn of_operation(name: &str, interval_ms: u64) -> Option<Task> {
     parse(name).or_else(|| if interval_ms > 0 { own(name) } else { None })
 }
@@ -144,7 +145,8 @@ fn own(name: &str) -> Option<Task> {
     let known = find(&OWN_NAMES.read().unwrap_or_else(PoisonError::into_inner));
     let place = known.or_else(|| {
         let mut names = OWN_NAMES.write().unwrap_or_else(PoisonError::into_inner);
-        // (another thread may have added it in between)
+        // Search again, because another thread may have added the name before the write lock was
+        // acquired.
         find(&names).or_else(|| {
             let free = names.len() < OWN_MAX;
             free.then(|| names.push(name.to_owned().leak()))?;
@@ -154,7 +156,8 @@ fn own(name: &str) -> Option<Task> {
     u16::try_from(FIRST_OWN + place).ok().map(Task)
 }
 
-/// What has happened once a task of a whole clone or group is through.
+/// Returns the task that marks the completion of `task` for a clone or group, such as `running` for
+/// `start`.
 pub(crate) fn completed(task: Task) -> Task {
     match task {
         START => RUNNING,
@@ -166,7 +169,7 @@ pub(crate) fn completed(task: Task) -> Task {
     }
 }
 
-/// The other way round.
+/// Returns the task whose completion `task` marks, such as `start` for `running`.
 pub(crate) fn begun(task: Task) -> Task {
     match task {
         RUNNING => START,
@@ -178,7 +181,7 @@ pub(crate) fn begun(task: Task) -> Task {
     }
 }
 
-/// What a notification is about; any other task is about itself.
+/// Returns the task that a notification reports on. Other tasks are returned unchanged.
 pub(crate) fn subject(task: Task) -> Task {
     if !task.is_notification() {
         return task;
@@ -189,7 +192,7 @@ pub(crate) fn subject(task: Task) -> Task {
     }
 }
 
-/// The task that undoes a task, for the inverse of a symmetrical order.
+/// Returns the opposite of a task, for the inverse of a symmetrical ordering.
 pub(crate) fn inverse(task: Task) -> Option<Task> {
     match task {
         START => Some(STOP),
@@ -204,7 +207,7 @@ pub(crate) fn inverse(task: Task) -> Option<Task> {
     }
 }
 
-/// Everything that a key of a notification can say.
+/// The names of all notification tasks.
 const NOTIFICATIONS: [&str; 36] = [
     "pre_notify_start",
     "pre_notify_running",
@@ -244,13 +247,14 @@ const NOTIFICATIONS: [&str; 36] = [
     "confirmed-post_notify_stonith",
 ];
 
-/// The task in a notification's key: when ("pre", "confirmed-post", …) and about what.
+/// Returns the notification task for a phase (such as `pre` or `confirmed-post`) and an operation
+/// name.
 pub(crate) fn notification(when: &str, about: &str) -> Task {
     let is = |key: &&str| key.split_once("_notify_") == Some((when, about));
     NOTIFICATIONS.iter().position(is).map_or(NOTIFY, Task::notification)
 }
 
-/// What names an action of a resource.
+/// The task and interval that identify an action of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Key {
     pub(crate) task: Task,
@@ -258,7 +262,7 @@ pub(crate) struct Key {
 }
 
 impl Key {
-    /// A key of an action that runs once.
+    /// Returns the key of a non-recurring action.
     pub(crate) fn once(task: Task) -> Self {
         Self { task, interval_ms: 0 }
     }

@@ -1,34 +1,34 @@
-//! Texts of the document as values, read as leniently as the established scheduler does.
+//! Parses values from the CIB as leniently as Pacemaker does.
 
 use model::{Interval, Score};
 
 pub(crate) use model::{leading_number as number, read_boolean as boolean};
 
-/// Tells whether a text says true; missing and unreadable ones don't.
+/// Returns `true` if `text` is a true boolean value. Missing and invalid values count as false.
 pub(crate) fn truth(text: Option<&str>) -> bool {
     text.is_some_and(model::is_true)
 }
 
-/// Reads the decimal number a text begins with.
+/// Parses the decimal number at the start of `text`.
 pub(crate) fn decimal(text: &str) -> Option<f64> {
     let text = text.trim();
     let ends = text.char_indices().map(|(at, c)| at + c.len_utf8()).rev();
     ends.map(|end| &text[..end]).find_map(|start| start.parse().ok())
 }
 
-/// Reads a score, with the health words' fixed meanings left to the caller.
+/// Parses a score. The caller must handle the health values `red`, `yellow` and `green`.
 pub(crate) fn score(text: &str) -> Option<Score> {
     text.parse().ok()
 }
 
-/// Reads a span of time in milliseconds; 0 when it is none. Plans have room for 49 days; a longer
-/// span is taken for that.
+/// Parses a duration in milliseconds, or returns 0 if it is invalid. The result is capped at
+/// `u32::MAX` (about 49 days), the limit in transition graphs.
 pub(crate) fn milliseconds(text: &str) -> u64 {
     text.parse::<Interval>().map_or(0, |interval| interval.0.min(u32::MAX.into()))
 }
 
-/// Multiplies a score by a factor given as another score over infinity, in single precision,
-/// rounded half away from zero; what is not zero never becomes zero.
+/// Multiplies a score by `factor` in single precision, rounding half away from zero. A non-zero
+/// product never rounds to zero.
 #[allow(
     clippy::cast_precision_loss,
     clippy::cast_possible_truncation,
@@ -44,7 +44,7 @@ pub(crate) fn scaled(factor: f32, score: Score) -> Score {
     Score::new(i64::from(rounded))
 }
 
-/// A score over infinity.
+/// Returns a score divided by `INFINITY`.
 #[allow(clippy::cast_precision_loss, reason = "±1,000,000 is exact in single precision")]
 pub(crate) fn fraction(score: Score) -> f32 {
     score.value() as f32 / Score::INFINITY.value() as f32

@@ -1,4 +1,4 @@
-//! The second phase: what the constraints section and node-specific criteria ask for.
+//! Phase 2: applies the CIB's constraints and node-specific criteria.
 
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ pub(crate) fn apply(unpacked: Unpacked) -> Constrained {
     all
 }
 
-/// Reads the location constraints alone, for who wants to show them.
+/// Reads only the location constraints, for display.
 pub(crate) fn locations(unpacked: Unpacked) -> (Cluster, Vec<Location>) {
     let Unpacked { cluster, book, scores } = unpacked;
     let mut all = Constrained { cluster, book, scores, rules: Constraints::default() };
@@ -52,7 +52,7 @@ pub(crate) fn locations(unpacked: Unpacked) -> (Cluster, Vec<Location>) {
     (all.cluster, all.rules.locations)
 }
 
-/// A constraint's lifetime rules.
+/// Returns `true` unless the constraint has `lifetime` rules and none of them is satisfied.
 fn in_effect(cluster: &Cluster, element: &Element) -> bool {
     element.child("lifetime").is_none_or(|lifetime| {
         crate::basics::rules::any_holds(lifetime, &cluster.context(), &mut None)

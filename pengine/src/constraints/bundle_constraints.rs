@@ -10,7 +10,8 @@ use crate::constraints::internal::internal_constraints;
 use crate::state::action::relation::*;
 use crate::state::bundle::Replica;
 
-/// Lets only what is meant for a bundle's node be looked for there.
+/// Sets the discovery mode on bundle nodes, so that only resources intended for such a node are
+/// probed there.
 pub(crate) fn discovery(all: &mut Constrained) {
     for position in 0..all.cluster.nodes.len() {
         let node = NodeIx::at(position);
@@ -21,12 +22,15 @@ pub(crate) fn discovery(all: &mut Constrained) {
         for position in 0..all.cluster.resources.len() {
             let rsc = ResourceIx::at(position);
             let mode = match all.scores.allowed(rsc, node) {
-                // nothing is looked for where nobody thought of it, not even by order of a location
+                // Never probe a resource that is not allowed on this node, even if a location
+                // constraint requests it.
                 false => Discovery::Never,
-                // container and address may have been read when it looked like an ordinary node
+                // The container and IP address may have been unpacked before this node was known to
+                // be a bundle node.
                 true if all.cluster[rsc].parent == Some(bundle) => Discovery::Always,
                 true if all.cluster.bundle_of(rsc).is_some() => Discovery::Exclusive,
-                // a ban from everywhere has named the node, too
+                // Other resources may have an entry for this node merely because they are banned
+                // from all nodes.
                 true => Discovery::Never,
             };
             all.rules.set_discovery(rsc, node, mode);
@@ -52,7 +56,8 @@ pub(crate) fn internal(all: &mut Constrained, rsc: ResourceIx) {
     mirror(all, rsc, child, task::PROMOTE);
 }
 
-/// What a bundle does, the clone inside does; the bundle is through when the clone is.
+/// Orders a bundle's task before the same task of its inner clone, and the bundle's completion
+/// after the clone's.
 fn mirror(all: &mut Constrained, rsc: ResourceIx, child: ResourceIx, task: Task) {
     let done = task::completed(task);
     all.book.order_tasks((rsc, task), (child, task), THEN_IMPLIES_FIRST_GRAPHED);
@@ -92,7 +97,8 @@ fn of_replica(all: &mut Constrained, rsc: ResourceIx, replica: &Replica) {
         });
     }
     if let Some(remote) = replica.remote {
-        // this orders and places it after its container; the instance inside follows its node
+        // This orders and colocates the connection with its container. The inner instance then
+        // follows the bundle node.
         internal_constraints(all, remote);
     }
 }

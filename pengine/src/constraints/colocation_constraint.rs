@@ -17,11 +17,12 @@ use crate::state::cluster::Cluster;
 struct Common<'a> {
     id: &'a str,
     influence: Option<bool>,
-    /// None for sets, whose members are always placed by node.
+    /// The `node-attribute` of the constraint. `None` for resource sets, which are always colocated
+    /// by node name.
     attribute: Option<String>,
 }
 
-/// Reads one constraint.
+/// Unpacks an `rsc_colocation` constraint.
 pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
     // Two templates or tags cannot be colocated; `crm_verify` reports such a constraint.
     let names_collection =
@@ -57,7 +58,7 @@ pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
     }
 }
 
-/// A colocation whose score cannot be read has no effect, like one without a score.
+/// Parses a colocation's score. An invalid score counts as 0, so the constraint has no effect.
 fn read_score(text: &str) -> Score {
     values::score(text).unwrap_or(Score::ZERO)
 }
@@ -94,7 +95,8 @@ fn add(
     });
 }
 
-/// Where two must never meet, one leaves a node before the other comes there.
+/// Adds the orderings for a mandatory anti-colocation: `first` must leave its role on a node before
+/// `then` takes its role there.
 fn leave_before_coming(all: &mut Constrained, first: (ResourceIx, Role), then: (ResourceIx, Role)) {
     let leaving: &[Task] = match first.1 {
         Role::Promoted => &[task::DEMOTE],
@@ -135,7 +137,8 @@ fn within(all: &mut Constrained, set: &Element, score: Score, common: &Common<'_
     let members = set_members(&all.cluster, set);
     let role = role(set.get("role"));
     if score >= Score::ZERO {
-        // As in a group, each member follows the previous one. With `ordering="listed"` it follows the next one.
+        // By default each member is colocated with the previous one, as in a group. With
+        // `ordering="listed"`, it is colocated with the next one.
         let is_listed = set.get("ordering").is_some_and(|text| !text.eq_ignore_ascii_case("group"));
         for pair in members.windows(2) {
             let (dependent, primary) =
@@ -143,7 +146,7 @@ fn within(all: &mut Constrained, set: &Element, score: Score, common: &Common<'_
             add(all, common, score, (dependent, role), (primary, role));
         }
     } else {
-        // each must avoid all before it
+        // With a negative score, each member avoids all earlier members.
         for (at, member) in members.iter().enumerate() {
             for other in &members[..at] {
                 add(all, common, score, (*member, role), (*other, role));
@@ -154,7 +157,8 @@ fn within(all: &mut Constrained, set: &Element, score: Score, common: &Common<'_
 
 fn between(all: &mut Constrained, one: &Element, two: &Element, score: Score, common: &Common<'_>) {
     let (role_1, role_2) = (role(one.get("role")), role(two.get("role")));
-    // in a sequence the first needs what is named, and the last is what is named; otherwise all that there are
+    // If a set is sequential, only its first member is a dependent and only its last member is a
+    // primary. Otherwise all existing members are used.
     let dependents = match sequential(one) {
         true => set_members(&all.cluster, one).into_iter().take(1).collect(),
         false => existing_members(&all.cluster, one),

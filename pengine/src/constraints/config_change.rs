@@ -1,4 +1,5 @@
-//! What runs but not as it is configured: restarts, reloads, cancellations, clean-ups.
+//! Schedules restarts, reloads, cancellations and clean-ups for resources whose configuration has
+//! changed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -36,7 +37,8 @@ pub(crate) fn check_all(all: &mut Constrained) {
                 continue;
             }
             let Some(id) = element.id() else { continue };
-            // the instances of a clone, all of which may have this name, are of one agent
+            // Several clone instances may share this history id. They have the same agent, so cache
+            // the comparison.
             let mut agent: Option<(Arc<Element>, bool)> = None;
             for rsc in by_name.get(id).into_iter().flatten() {
                 let xml = Arc::clone(&all.cluster[*rsc].xml);
@@ -51,7 +53,7 @@ pub(crate) fn check_all(all: &mut Constrained) {
     }
 }
 
-/// Primitives by the names under which histories know them.
+/// Indexes all primitives by id and by the name used in their operation history.
 fn by_name(cluster: &Cluster) -> BTreeMap<String, Vec<ResourceIx>> {
     let mut found: BTreeMap<String, Vec<ResourceIx>> = BTreeMap::new();
     for part in cluster.top.iter().flat_map(|top| cluster.family(*top)) {
@@ -67,7 +69,8 @@ fn by_name(cluster: &Cluster) -> BTreeMap<String, Vec<ResourceIx>> {
     found
 }
 
-/// A history of another agent.
+/// Returns `true` if the history `element` records a different agent than the resource definition
+/// `xml`.
 fn agent_changed(xml: &Element, element: &Element) -> bool {
     ["class", "provider", "type"].into_iter().any(|name| xml.get(name) != element.get(name))
 }
@@ -81,7 +84,8 @@ fn check(
 ) {
     let Constrained { cluster, book, .. } = all;
     if cluster[rsc].removed {
-        // what runs is stopped first; what does not is forgotten at once
+        // Delete the history of a removed resource. If the resource is active, the deletion is
+        // ordered after its stop.
         if !cluster.anonymous(rsc) {
             schedule_delete(cluster, book, rsc, node, false);
         }
@@ -135,12 +139,13 @@ fn cancel(
     entry: &Entry,
 ) {
     let cancel = cancel_recurring(cluster, book, rsc, key, Some(node));
-    // of several results of one operation the first names the call
+    // If an operation has several history entries, the first one provides the call id.
     book[cancel].meta.insert_missing("call-id", entry.call_id.to_string());
     book.order(Point::of(rsc, task::STOP), Point::Action(cancel), ORDERED);
 }
 
-/// Draws the consequences of one entry's operation being configured otherwise now.
+/// Schedules the actions that are needed if a history entry's operation has been reconfigured. Also
+/// clears the fail count in that case.
 pub(crate) fn check_entry(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -156,7 +161,8 @@ pub(crate) fn check_entry(
     }
 }
 
-/// Compares one entry; tells whether its operation is configured otherwise now.
+/// Compares a history entry with the configuration and schedules any restart, reload or
+/// cancellation. Returns `true` if the operation has changed.
 fn entry_changed(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -188,7 +194,7 @@ fn entry_changed(
             force_restart(cluster, book, rsc, node, key);
             true
         }
-        // what nobody recorded may have been anything
+        // Without a recorded digest, assume that the parameters have changed.
         Comparison::Unknown | Comparison::All => {
             if key.interval_ms > 0 {
                 let reason = "Device parameters changed (reschedule)";
@@ -209,7 +215,8 @@ fn entry_changed(
 
 fn force_restart(cluster: &mut Cluster, book: &mut Book, rsc: ResourceIx, node: NodeIx, key: Key) {
     let key = match key {
-        // what runs since a probe, migration or promotion runs as it would have been started
+        // For a probe, migration or promotion, force a start, because they use the same parameters
+        // as a start.
         Key { task: task::MONITOR | task::MIGRATE_FROM | task::PROMOTE, interval_ms: 0 } => {
             Key::once(task::START)
         }
@@ -242,7 +249,7 @@ fn reload(cluster: &mut Cluster, book: &mut Book, rsc: ResourceIx, node: NodeIx)
     }
 }
 
-/// Schedules that a node forgets a resource.
+/// Schedules the deletion of a resource's history on a node.
 pub(crate) fn schedule_delete(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -266,7 +273,7 @@ pub(crate) fn schedule_delete(
     );
 }
 
-/// Creates the cancellation of a recurring operation.
+/// Creates the action that cancels a recurring operation.
 pub(crate) fn cancel_recurring(
     cluster: &mut Cluster,
     book: &mut Book,

@@ -1,4 +1,4 @@
-//! Constraints as they are read, and the cluster with all of them.
+//! The parsed constraints, and the scheduler state that includes them.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::state::action::Book;
 use crate::state::cluster::Cluster;
 use crate::state::ledger::Scores;
 
-/// A colocation: the dependent goes with the primary.
+/// A colocation, which places the dependent resource relative to the primary resource.
 #[derive(Clone, Debug)]
 pub(crate) struct Colocation {
     pub(crate) index: ColocationIx,
@@ -21,33 +21,35 @@ pub(crate) struct Colocation {
     pub(crate) dependent_role: Role,
     pub(crate) primary_role: Role,
     pub(crate) score: Score,
-    /// The dependent's preferences count for the primary even while that is active.
+    /// `true` if the dependent's location preferences affect the primary even while the primary is
+    /// active.
     pub(crate) influence: bool,
 }
 
 impl Colocation {
-    /// The node attribute that must be the same.
+    /// Returns the node attribute whose values must match.
     pub(crate) fn attribute(&self) -> &str {
         self.node_attribute.as_deref().unwrap_or("#uname")
     }
 
-    /// Tells whether nodes themselves are compared, rather than an attribute that they share.
+    /// Returns `true` if nodes are matched by name rather than by another attribute.
     pub(crate) fn by_name(&self) -> bool {
         self.attribute() == "#uname"
     }
 
-    /// Tells whether the document asks for it, rather than the nature of a resource.
+    /// Returns `true` if the colocation is configured in the CIB rather than implicit, as between
+    /// group members.
     pub(crate) fn explicit(&self) -> bool {
         !self.id.starts_with('#')
     }
 
-    /// Must, or must not.
+    /// Returns `true` if the score is `INFINITY` or `-INFINITY`.
     pub(crate) fn mandatory(&self) -> bool {
         self.score.is_infinite() || self.score.forbids()
     }
 }
 
-/// What a location constraint gives to nodes.
+/// The node scores that a location constraint, or one of its rules, gives a resource.
 #[derive(Clone, Debug)]
 pub(crate) struct Location {
     pub(crate) index: LocationIx,
@@ -58,7 +60,7 @@ pub(crate) struct Location {
     pub(crate) discovery: Discovery,
 }
 
-/// Where a resource's state is looked for.
+/// The `resource-discovery` mode, which controls whether a resource is probed on a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Discovery {
     #[default]
@@ -67,7 +69,6 @@ pub(crate) enum Discovery {
     Exclusive,
 }
 
-/// A ticket constraint.
 #[derive(Clone, Debug)]
 pub(crate) struct TicketConstraint {
     pub(crate) ticket: String,
@@ -76,7 +77,7 @@ pub(crate) struct TicketConstraint {
     pub(crate) loss_policy: LossPolicy,
 }
 
-/// What happens when a ticket is lost.
+/// The action to take when a ticket is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LossPolicy {
     Stop,
@@ -88,13 +89,13 @@ pub(crate) enum LossPolicy {
 /// All constraints, indexed by resource.
 #[derive(Debug, Default)]
 pub(crate) struct Constraints {
-    /// Shared, for they are looked at while scores change.
+    /// All colocations. They are in an `Arc` so that they can be read while scores are updated.
     pub(crate) colocations: Vec<Arc<Colocation>>,
     this_with: Vec<Vec<ColocationIx>>,
     with_this: Vec<Vec<ColocationIx>>,
     pub(crate) locations: Vec<Location>,
     pub(crate) tickets: Vec<TicketConstraint>,
-    /// Discovery per resource and node.
+    /// The discovery mode, indexed by resource and then by node.
     discovery: Vec<Vec<Discovery>>,
 }
 
@@ -107,7 +108,8 @@ impl std::ops::Index<ColocationIx> for Constraints {
 }
 
 impl Constraints {
-    /// Adds a colocation, made with its index.
+    /// Adds the colocation that `make` builds from the next index. Ignores it if its score is 0 or
+    /// both sides are the same resource.
     pub(crate) fn colocate(&mut self, make: impl FnOnce(ColocationIx) -> Colocation) {
         let index = ColocationIx::at(self.colocations.len());
         let colocation = make(index);
@@ -125,23 +127,23 @@ impl Constraints {
         self.colocations.push(Arc::new(colocation));
     }
 
-    /// Adds a location, made with its index.
+    /// Adds the location that `make` builds from the next index.
     pub(crate) fn locate(&mut self, make: impl FnOnce(LocationIx) -> Location) {
         let index = LocationIx::at(self.locations.len());
         self.locations.push(make(index));
     }
 
-    /// Colocations whose dependent is exactly this resource.
+    /// Returns the colocations in which this resource itself, not an ancestor, is the dependent.
     pub(crate) fn own_this_with(&self, resource: ResourceIx) -> &[ColocationIx] {
         self.this_with.get(resource.position()).map_or(&[], Vec::as_slice)
     }
 
-    /// Colocations whose primary is exactly this resource.
+    /// Returns the colocations in which this resource itself, not an ancestor, is the primary.
     pub(crate) fn own_with_this(&self, resource: ResourceIx) -> &[ColocationIx] {
         self.with_this.get(resource.position()).map_or(&[], Vec::as_slice)
     }
 
-    /// How a resource's state is looked for on a node.
+    /// Returns the discovery mode of a resource on a node.
     pub(crate) fn discovery(&self, resource: ResourceIx, node: NodeIx) -> Discovery {
         self.discovery
             .get(resource.position())
@@ -150,7 +152,8 @@ impl Constraints {
             .unwrap_or_default()
     }
 
-    /// Raises the discovery mode.
+    /// Sets the discovery mode unless a higher one is already set. The order is `Always`, `Never`,
+    /// `Exclusive`.
     pub(crate) fn set_discovery(&mut self, resource: ResourceIx, node: NodeIx, mode: Discovery) {
         if self.discovery.len() <= resource.position() {
             self.discovery.resize(resource.position() + 1, Vec::new());

@@ -1,4 +1,4 @@
-//! Node health: `#health-…` attributes become scores of every resource on the node.
+//! Converts `#health-*` node attributes into location scores for all resources.
 
 use model::Score;
 
@@ -8,7 +8,7 @@ use crate::basics::values;
 use crate::constraints::constrained::{Constrained, Discovery, Location};
 use crate::state::cluster::{Cluster, HealthStrategy};
 
-/// How bad a node's health is.
+/// A node's health level, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Health {
     Green,
@@ -17,7 +17,6 @@ pub(crate) enum Health {
 }
 
 impl Health {
-    /// The word for it.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Green => "green",
@@ -27,8 +26,10 @@ impl Health {
     }
 }
 
-/// The worst of a node's health attributes, as people are shown it; what decides nothing is not shown.
-/// A number says nothing unless it keeps everything away.
+/// Returns the worst of a node's health attributes, for display.
+///
+/// Returns green if no health strategy is configured. A numeric value counts as red if it is
+/// `-INFINITY`, and as green otherwise.
 pub(crate) fn shown(cluster: &Cluster, node: NodeIx) -> Health {
     if cluster.properties.health == HealthStrategy::None {
         return Health::Green;
@@ -50,7 +51,7 @@ pub(crate) fn shown(cluster: &Cluster, node: NodeIx) -> Health {
         .unwrap_or(Health::Green)
 }
 
-/// What green, yellow and red count.
+/// Returns the scores for green, yellow and red, in that order.
 fn scores(cluster: &Cluster) -> [Score; 3] {
     match cluster.properties.health {
         HealthStrategy::None => [Score::ZERO; 3],
@@ -60,7 +61,7 @@ fn scores(cluster: &Cluster) -> [Score; 3] {
     }
 }
 
-/// A node's health as a score.
+/// Returns a node's total health score.
 fn of_node(cluster: &Cluster, node: NodeIx) -> Score {
     let properties = &cluster.properties;
     if properties.health == HealthStrategy::None {

@@ -1,4 +1,4 @@
-//! Orderings and colocations that every resource brings along by its nature.
+//! Adds the implicit orderings and colocations of each resource type.
 
 use model::Score;
 
@@ -26,7 +26,7 @@ fn of(all: &mut Constrained, rsc: ResourceIx) {
     }
 }
 
-/// Adds the internal constraints of one resource and what is in it.
+/// Adds the internal constraints of a resource and its descendants.
 pub(crate) fn internal_constraints(all: &mut Constrained, rsc: ResourceIx) {
     of(all, rsc);
 }
@@ -46,7 +46,8 @@ fn primitive(all: &mut Constrained, rsc: ResourceIx) {
         book.order_tasks((rsc, task::DEMOTE), (rsc, task::STOP), PROMOTED_IMPLIES_FIRST);
         book.order_tasks((rsc, task::START), (rsc, task::PROMOTE), UNRUNNABLE_FIRST_BLOCKS);
     }
-    // what is going to be looked for need not be forgotten first
+    // Clear the history before probing on the same node. A probe that is required anyway makes the
+    // clearing unnecessary.
     for forgetting in [task::LRM_DELETE, task::DELETE] {
         book.order_tasks(
             (rsc, forgetting),
@@ -107,7 +108,7 @@ fn contained(all: &mut Constrained, rsc: ResourceIx) {
         FIRST_IMPLIES_THEN | UNRUNNABLE_FIRST_BLOCKS,
     );
     all.book.order_tasks((rsc, task::STOP), (container, task::STOP), THEN_IMPLIES_FIRST);
-    // a bundle's connection may be made from another node than the container's
+    // A bundle's connection may run on a different node than its container.
     let score = if bundled { Score::new(10_000) } else { Score::INFINITY };
     all.rules.colocate(|index| Colocation {
         index,
@@ -126,10 +127,10 @@ fn forbid(all: &mut Constrained, rsc: ResourceIx, node: NodeIx, why: &'static st
     all.scores.add(rsc, node, Score::MINUS_INFINITY, Cause::BuiltIn(why));
 }
 
-/// Remote nodes can't run connections and fence devices.
+/// Bans a resource from all remote nodes, which cannot run connections or fence devices.
 fn avoid_remote_nodes(all: &mut Constrained, rsc: ResourceIx) {
     for node in all.scores.candidates(rsc) {
-        // (an entry of a remote node whose connection has been removed can't run anything)
+        // A remote node whose connection has been removed cannot run anything and needs no ban.
         if all.cluster[node].remote && all.cluster[node].connection.is_some() {
             forbid(all, rsc, node, "can't run on remote nodes");
         }

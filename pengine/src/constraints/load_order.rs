@@ -1,12 +1,12 @@
-//! Orderings by capacity: what leaves a node goes before what comes.
+//! Utilization orderings: resources leave a node before others start there.
 
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::task;
 use crate::constraints::constrained::Constrained;
 use crate::state::action::{Point, relation::*};
 
-/// Orders a resource's stop before, and its start after, the point at which a node's load has
-/// been taken off it.
+/// Orders a resource's stop before a node's `load_stopped` pseudo-action, and its start after that
+/// action.
 pub(crate) fn order_load(all: &mut Constrained, rsc: ResourceIx) {
     for node in all.cluster[rsc].running_on.clone() {
         let point = load_stopped(all, node);

@@ -1,4 +1,4 @@
-//! Location constraints and everything else that ties resources to nodes.
+//! Applies location constraints and other node criteria, such as stickiness and shutdown locks.
 
 use cib::Element;
 use model::Score;
@@ -13,10 +13,10 @@ use crate::read::unpacked::{add_own_score, add_score};
 use crate::state::cluster::Variant;
 use crate::state::ledger::{Cause, Cell};
 
-/// What a rule's text may refer to: what a pattern matched in the resource's name.
+/// The capture groups of `rsc-pattern`, which rules can refer to as `%0` to `%9`.
 type Matches = Vec<String>;
 
-/// Reads one constraint.
+/// Unpacks an `rsc_location` constraint.
 pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
     let expanded = as_sets(&all.cluster, element, &[("rsc", Some("role"), None)]);
     let element = expanded.as_ref().unwrap_or(element);
@@ -28,7 +28,7 @@ pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
             for resource in set_members(&all.cluster, set) {
                 one(all, element, resource, role, score, &Matches::new());
             }
-            // what comes after one that there is not is not constrained
+            // A reference to a missing resource ends the constraint, so later sets are ignored.
             if !is_whole(&all.cluster, set) {
                 return;
             }
@@ -93,7 +93,8 @@ fn one(
     }
 }
 
-/// Reads a rule of a constraint: its own role counts, not the constraint's.
+/// Unpacks one rule of a location constraint. The rule's role is used and the constraint's role is
+/// ignored.
 fn by_rule(
     all: &mut Constrained,
     element: &Element,
@@ -106,7 +107,7 @@ fn by_rule(
         None => Role::Unknown,
         Some(text) => match Role::parse(text) {
             Some(role) => role,
-            // a rule about a role that there is not is about nothing
+            // A rule with an invalid role is ignored.
             None => return,
         },
     };
@@ -130,7 +131,7 @@ fn by_rule(
             Some(name) => cluster.attribute_for(node, name, Some(resource)).and_then(values::score),
             None => Some(fixed.unwrap_or_default()),
         };
-        // the rule says nothing of a node without a value, or with one that is no score
+        // Skip a node whose score attribute is missing or invalid.
         let Some(score) = score else { continue };
         nodes.push((node, score));
     }
@@ -141,7 +142,8 @@ fn by_rule(
     add(all, id, resource, role, nodes, discovery_of(element));
 }
 
-/// Puts what a pattern matched in place of `%1` and the like in a rule's attributes.
+/// Returns a copy of a rule in which `%1`, `%2` and so on are replaced by the pattern's capture
+/// groups.
 fn with_matches(rule: &Element, matches: &Matches) -> Element {
     let mut rule = rule.clone();
     if matches.len() > 1 {
@@ -171,7 +173,7 @@ fn add(
     discovery: Discovery,
 ) {
     if discovery == Discovery::Exclusive {
-        // even a rule that holds for no node says that others are out of the question
+        // Exclusive discovery applies even if the rule matches no node.
         all.cluster[resource].exclusive_discovery = true;
     }
     if nodes.is_empty() {
@@ -180,13 +182,14 @@ fn add(
     if role == Role::Promoted {
         all.cluster[resource].has_promoted_role_location = true;
     }
-    // who will be promoted must run there unpromoted first: what is about that is about all
+    // An instance must run unpromoted before it is promoted, so a constraint on the unpromoted role
+    // applies to all roles.
     let role = if role == Role::Unpromoted { Role::Unknown } else { role };
     let id = id.to_owned();
     all.rules.locate(|index| Location { index, id, resource, role, nodes, discovery });
 }
 
-/// Applies locks, location scores, stickiness, failure bans and exclusive discovery.
+/// Applies shutdown locks, location scores, stickiness, failure bans and exclusive discovery.
 pub(crate) fn apply_node_criteria(all: &mut Constrained) {
     if all.cluster.properties.shutdown_lock {
         for rsc in all.cluster.top.clone() {
@@ -197,7 +200,8 @@ pub(crate) fn apply_node_criteria(all: &mut Constrained) {
                         shutdown_lock(all, member);
                     }
                 }
-                // instances are never locked: others may take over from them
+                // Clone and bundle instances are never locked, because other instances may take
+                // over.
                 Variant::Clone(_) | Variant::Bundle(_) => {}
             }
         }
@@ -217,7 +221,7 @@ pub(crate) fn apply_node_criteria(all: &mut Constrained) {
         let any_failed = crate::read::fail_count::any(&all.cluster, node);
         for rsc in all.cluster.top.clone() {
             for part in all.cluster.family(rsc) {
-                // a fail count that is about to be cleared counts no more
+                // A fail count that is about to be cleared does not cause a ban.
                 let clear = crate::basics::task::Key::once(crate::basics::task::CLEAR_FAILCOUNT);
                 if any_failed
                     && all.cluster[part].is_primitive()
@@ -246,7 +250,7 @@ fn shutdown_lock(all: &mut Constrained, rsc: ResourceIx) {
         return;
     }
     if let Some(lock) = one.lock_node {
-        // started elsewhere all the same: that must not be disturbed any more
+        // The resource is active despite the lock, so drop the lock to avoid disturbing it.
         if !one.running_on.is_empty() {
             crate::read::history::forget_lock(&mut all.cluster, &mut all.book, rsc, lock);
             all.cluster[rsc].lock_node = None;
@@ -276,7 +280,7 @@ fn shutdown_lock(all: &mut Constrained, rsc: ResourceIx) {
     }
 }
 
-/// Applies one location's scores to a resource and what is in it.
+/// Applies a location's scores to a resource and its descendants.
 pub(crate) fn apply_location(
     all: &mut Constrained,
     rsc: ResourceIx,
@@ -297,14 +301,14 @@ pub(crate) fn apply_location(
     for child in children {
         apply_location(all, child, location, given);
         if colocated {
-            // the first member's preferences are enough for all
+            // In a colocated group, only the first member receives the scores.
             given = true;
         }
     }
 }
 
-/// What a location of a bundle bears on: containers and addresses, and what is inside if it is
-/// about a role.
+/// Returns the parts of a bundle that a location applies to: the containers and IP addresses, plus
+/// the inner clone if the location is role-specific.
 fn bundle_parts(all: &Constrained, rsc: ResourceIx, location: &Location) -> Vec<ResourceIx> {
     let Some(bundle) = all.cluster.bundle(rsc) else { return Vec::new() };
     let mut parts = Vec::new();
@@ -325,7 +329,8 @@ fn own_location(all: &mut Constrained, rsc: ResourceIx, location: &Location, zer
     for &(node, score) in &location.nodes {
         let score = if zero { Score::ZERO } else { score };
         if !all.scores.allowed(rsc, node) {
-            // a constraint brings its own score for a node that was no candidate, not the node's
+            // If the node was not allowed before, start from an empty entry instead of the node's
+            // own score.
             all.scores.set(rsc, node, Cell::EMPTY);
         }
         add_own_score(&all.cluster, &mut all.scores, rsc, node, score, cause);
@@ -349,8 +354,8 @@ fn stickiness(all: &mut Constrained, rsc: ResourceIx) {
     add_score(&all.cluster, &mut all.scores, rsc, node, score, Cause::Stickiness);
 }
 
-/// Tells whether a resource is to be looked for on a node, of all nodes. For the nodes inside
-/// bundles, where nothing else is looked for anyway, a constraint must say so.
+/// Returns `true` if exclusive discovery is enabled for a resource on a node. On a bundle node this
+/// is the default mode, so only an explicit constraint counts.
 fn asked_for(all: &Constrained, rsc: ResourceIx, node: NodeIx) -> bool {
     if !all.cluster.is_bundle_node(node) {
         return all.rules.discovery(rsc, node) == Discovery::Exclusive;

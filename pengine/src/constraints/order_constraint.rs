@@ -65,7 +65,7 @@ fn flags(kind: Kind, first_task: Task, symmetry: Symmetry) -> u32 {
     }
 }
 
-/// Reads one constraint.
+/// Unpacks an `rsc_order` constraint.
 pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
     let expanded = as_sets(
         &all.cluster,
@@ -82,7 +82,7 @@ pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
     }
     let mut last: Option<&Element> = None;
     for set in &sets {
-        // a set that names what there is not ends the constraint
+        // If a set refers to a missing resource, ignore it and all later sets.
         if !is_whole(&all.cluster, set) {
             return;
         }
@@ -131,7 +131,8 @@ fn simple(all: &mut Constrained, element: &Element, kind: Kind, symmetric: bool)
     all.book.order_tasks((then, then_inverse), (first, first_inverse), relation);
 }
 
-/// How many instances of a clone must be ready before what comes after it; 0 = all that there are.
+/// Returns the number of instances of the clone `first` that must be runnable before the `then`
+/// action, or 0 if all must be.
 fn instances_needed(all: &Constrained, element: &Element, first: ResourceIx) -> usize {
     let Some(info) = all.cluster[first].clone_info() else { return 0 };
     if all.cluster[first].meta.contains_key("clone-min") {
@@ -168,7 +169,7 @@ fn after_minimum(
     );
 }
 
-/// A pseudo-action that needs some of what comes before it.
+/// Creates a pseudo-action that is runnable once a minimum number of its predecessors are runnable.
 fn gate(all: &mut Constrained, name: &str, task: Task) -> crate::basics::index::ActionIx {
     let point = all.book.named(&mut all.cluster, name, task, None, true);
     let action = &mut all.book[point];
@@ -186,7 +187,7 @@ fn within(all: &mut Constrained, set: &Element, kind: Kind, symmetric: bool) {
     let symmetry = if symmetric { Symmetry::Symmetric } else { Symmetry::Asymmetric };
     let forward = flags(kind, task, symmetry);
     if kind == Kind::Serialize {
-        // no two at once, whatever comes between them
+        // Order every pair, not only neighbours, so that no two actions can run concurrently.
         for (at, first) in members.iter().enumerate() {
             for then in &members[at + 1..] {
                 all.book.order_tasks((*first, task), (*then, task), forward);
@@ -226,7 +227,7 @@ fn between(all: &mut Constrained, one: &Element, two: &Element, kind: Kind, symm
         (task_1, task_2) = (inverse_1, inverse_2);
     }
     let relation = flags(kind, task_1, symmetry);
-    // one of several is enough to start something, but all must be gone to stop it
+    // `require-all=false` does not apply to stop and demote, which must wait for all members.
     let require_all = require_all || matches!(task_1, task::STOP | task::DEMOTE);
     if !require_all {
         let name = format!("{}:{}", task::ONE_OR_MORE, one.id().unwrap_or_default());
@@ -253,8 +254,8 @@ fn between(all: &mut Constrained, one: &Element, two: &Element, kind: Kind, symm
         let found = if last { members.last() } else { members.first() };
         found.copied().into_iter().collect()
     };
-    // of a set that is said to be a sequence its end stands for all; of others every member is
-    // ordered, though they are sequences, too, unless they say otherwise
+    // If a set has an explicit `sequential="true"`, only its first or last member is ordered.
+    // Otherwise every member is ordered, even though sets are sequential by default.
     let said = |set: &Element| set.get("sequential").and_then(values::boolean) == Some(true);
     let firsts = if said(one) { end(&first, !inverse) } else { first };
     let thens = if said(two) { end(&second, inverse) } else { second };

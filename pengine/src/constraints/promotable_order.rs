@@ -1,18 +1,19 @@
-//! Orderings that every promotable clone brings along.
+//! The implicit orderings of promotable clones.
 
 use crate::basics::index::ResourceIx;
 use crate::basics::task;
 use crate::constraints::constrained::Constrained;
 use crate::state::action::relation::*;
 
-/// Adds the orderings that every promotable clone brings along.
+/// Adds the implicit orderings of a promotable clone and its instances.
 pub(crate) fn order(all: &mut Constrained, clone: ResourceIx, ordered: bool) {
     sequence(all, clone);
     let instances = all.cluster[clone].children.clone();
     let book = &mut all.book;
     let mut previous: Option<ResourceIx> = None;
     for instance in instances {
-        // before those that make a promotion which others only wait for: that one follows nothing
+        // Add this ordering first. The orderings below can create a placeholder promote action,
+        // which must not be ordered after the demote.
         book.order_tasks((instance, task::DEMOTE), (instance, task::PROMOTE), ORDERED);
         for (begin, done) in [(task::PROMOTE, task::PROMOTED), (task::DEMOTE, task::DEMOTED)] {
             book.order_tasks((clone, begin), (instance, begin), THEN_IMPLIES_FIRST_GRAPHED);
@@ -29,9 +30,9 @@ pub(crate) fn order(all: &mut Constrained, clone: ResourceIx, ordered: bool) {
     }
 }
 
-/// The sequence of what happens to a promotable clone, or to a bundle around one, as a whole.
+/// Orders the pseudo-actions of a promotable clone, or of a bundle that contains one.
 ///
-/// All stops, then all demotions, come before what makes anything more active again.
+/// The sequence is demote, stop, start, promote.
 pub(crate) fn sequence(all: &mut Constrained, rsc: ResourceIx) {
     for (first, then) in [
         (task::STOPPED, task::START),

@@ -1,11 +1,12 @@
-//! What constraints name: resources, templates, tags, and sets of them.
+//! Resolves the resources, templates, tags and resource sets that constraints refer to.
 
 use cib::Element;
 
 use crate::basics::index::ResourceIx;
 use crate::state::cluster::Cluster;
 
-/// What a template or tag stands for, in order; none if a reference is neither.
+/// Returns the ids of the members of a template or tag, in order. Returns `None` if `id` names
+/// neither.
 fn collection<'a>(cluster: &'a Cluster, id: &str) -> Option<&'a [String]> {
     let found = cluster.templates.get(id).or_else(|| cluster.tags.get(id));
     found.filter(|_| find_resource(cluster, id).is_none()).map(Vec::as_slice)
@@ -16,22 +17,22 @@ pub(crate) fn is_collection(cluster: &Cluster, id: &str) -> bool {
     collection(cluster, id).is_some()
 }
 
-/// Appends the resources that a reference in a set stands for, through tags of tags; tells whether
+/// Appends the resource ids that a reference expands to, following nested tags. Returns `true` if
 /// all of them exist.
 fn expand(cluster: &Cluster, id: &str, within: &[&str], out: &mut Vec<String>) -> bool {
     let Some(members) = collection(cluster, id) else {
         out.push(id.to_owned());
         return find_resource(cluster, id).is_some();
     };
-    // (a tag in itself adds nothing)
+    // A tag that contains itself is not expanded again.
     let path = [within, &[id]].concat();
     within.contains(&id) || members.iter().all(|member| expand(cluster, member, &path, out))
 }
 
-/// Finds the resource that a constraint names.
+/// Finds the resource that a constraint refers to.
 ///
-/// What is in a clone goes by the names of its instances. Without a number the name is known only from the
-/// history of an instance, and stands for the whole clone then.
+/// Resources in a clone have instance ids such as `id:0`. An id without the suffix resolves to the
+/// whole clone or bundle, but only if an instance's history uses that id.
 pub(crate) fn find_resource(cluster: &Cluster, id: &str) -> Option<ResourceIx> {
     if let Some(found) = cluster.resource_by_id.get(id) {
         return Some(*found);
@@ -42,8 +43,11 @@ pub(crate) fn find_resource(cluster: &Cluster, id: &str) -> Option<ResourceIx> {
     cluster.family(clone).iter().any(recorded).then(|| cluster.bundle_of(clone).unwrap_or(clone))
 }
 
-/// Rewrites a constraint whose references are templates or tags as one of sets; none when there
-/// is nothing to rewrite. `sides` name the attributes of each side: reference, role, action.
+/// Rewrites a constraint so that template and tag references become resource sets. Returns `None`
+/// if there is nothing to rewrite.
+///
+/// `sides` lists the names of the reference, role and action attributes for each side of the
+/// constraint.
 pub(crate) fn as_sets(
     cluster: &Cluster,
     element: &Element,
@@ -57,7 +61,8 @@ pub(crate) fn as_sets(
                 .children_named("resource_ref")
                 .filter_map(Element::id)
                 .all(|id| expand(cluster, id, &[], &mut members));
-            // a reference to nothing leaves all as they are: collections can't be constrained then
+            // If any reference is unknown, the constraint is left unexpanded, so its templates and
+            // tags have no effect.
             if !known {
                 return None;
             }
@@ -93,22 +98,22 @@ pub(crate) fn as_sets(
     Some(copy)
 }
 
-/// The members of a set, in order, up to the first that there is not.
+/// Returns the members of a set in order, stopping at the first one that does not exist.
 pub(crate) fn set_members(cluster: &Cluster, set: &Element) -> Vec<ResourceIx> {
     references(cluster, set).map_while(|member| member).collect()
 }
 
-/// The members of a set that exist.
+/// Returns the members of a set that exist.
 pub(crate) fn existing_members(cluster: &Cluster, set: &Element) -> Vec<ResourceIx> {
     references(cluster, set).flatten().collect()
 }
 
-/// Tells whether all members of a set exist.
+/// Returns `true` if all members of a set exist.
 pub(crate) fn is_whole(cluster: &Cluster, set: &Element) -> bool {
     references(cluster, set).all(|member| member.is_some())
 }
 
-/// The last member of a set, if it exists.
+/// Returns the last member of a set, if that member exists.
 pub(crate) fn last_member(cluster: &Cluster, set: &Element) -> Option<ResourceIx> {
     references(cluster, set).last().flatten()
 }
@@ -118,7 +123,7 @@ fn references(cluster: &Cluster, set: &Element) -> impl Iterator<Item = Option<R
     ids.map(|id| find_resource(cluster, id))
 }
 
-/// The sets of a constraint, references followed.
+/// Returns the resource sets of a constraint, with `id-ref` attributes resolved.
 pub(crate) fn sets(cluster: &Cluster, element: &Element) -> Vec<Element> {
     let context = cluster.context();
     element
@@ -130,7 +135,7 @@ pub(crate) fn sets(cluster: &Cluster, element: &Element) -> Vec<Element> {
         .collect()
 }
 
-/// A set's members are a sequence unless it says otherwise.
+/// Returns a set's `sequential` attribute, which defaults to `true`.
 pub(crate) fn sequential(set: &Element) -> bool {
     set.get("sequential").is_none_or(|text| crate::basics::values::boolean(text).unwrap_or(true))
 }

@@ -1,4 +1,4 @@
-//! Tickets: resources that may run only while a right to it was granted.
+//! Ticket constraints, which allow a resource to run only while a ticket is granted.
 
 use cib::Element;
 use model::Score;
@@ -9,14 +9,14 @@ use crate::constraints::constrained::{Constrained, LossPolicy, TicketConstraint}
 use crate::constraints::resource_sets::{as_sets, find_resource, is_whole, set_members, sets};
 use crate::state::ledger::Cause;
 
-/// Reads one constraint.
+/// Unpacks an `rsc_ticket` constraint.
 pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
     let expanded = as_sets(&all.cluster, element, &[("rsc", Some("rsc-role"), None)]);
     let element = expanded.as_ref().unwrap_or(element);
     let Some(ticket) = element.get("ticket").map(str::to_owned) else { return };
     all.cluster.tickets.entry(ticket.clone()).or_default();
     let policy = element.get("loss-policy");
-    // (what must be started may be promoted as well)
+    // The role `Started` is treated as any role, so it includes promoted instances.
     let role = |text: Option<&str>| {
         text.and_then(Role::parse).filter(|role| *role != Role::Started).unwrap_or_default()
     };
@@ -32,7 +32,7 @@ pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
         for resource in set_members(&all.cluster, set) {
             add(all, &ticket, resource, role(set.get("role")), policy);
         }
-        // what comes after one that there is not is not constrained
+        // A reference to a missing resource ends the constraint, so later sets are ignored.
         if !is_whole(&all.cluster, set) {
             return;
         }
@@ -72,7 +72,7 @@ fn add(
     all.rules.tickets.push(constraint);
 }
 
-/// Applies a ticket that is not (fully) granted to one primitive.
+/// Applies a ticket constraint to a primitive if the ticket is not granted or is in standby.
 fn apply(all: &mut Constrained, rsc: ResourceIx, ticket: &TicketConstraint, granted: bool) {
     let running = !all.cluster[rsc].running_on.is_empty();
     let promoted = ticket.role == Role::Promoted;

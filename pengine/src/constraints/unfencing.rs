@@ -1,4 +1,5 @@
-//! Unfencing: nodes must be switched on by a device before resources that need it may start.
+//! Schedules unfencing, in which a fence device re-enables a node before resources that require
+//! unfencing may start there.
 
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::task;
@@ -7,8 +8,8 @@ use crate::state::action::{Book, Point, relation::*};
 use crate::state::cluster::{Cluster, Requires};
 use crate::state::digest;
 
-/// Puts the unfencing of a node between a resource's stop and its start there: a node that has to
-/// be unfenced anew restarts what needs that.
+/// Orders a node's unfencing between a resource's stop and start on that node, so that unfencing
+/// the node again restarts the resource.
 pub(crate) fn order(all: &mut Constrained, rsc: ResourceIx, node: NodeIx) {
     let unfence = all.book.fencing(&mut all.cluster, node, Some("on"), true, None, false);
     let here = Point::Action(unfence);
@@ -20,11 +21,12 @@ pub(crate) fn order(all: &mut Constrained, rsc: ResourceIx, node: NodeIx) {
     );
 }
 
-/// Orders an action after the unfencing of its node, where the resource needs that.
+/// Orders an action after the unfencing of its node, if the resource requires unfencing or is a
+/// fence device.
 ///
-/// Devices count, too: many of those that unfence can't even be probed before. The unfencing
-/// itself is optional, or each new resource would have the node unfenced and all others restarted;
-/// it is required only where it has never been done.
+/// Many devices that unfence cannot even be probed before unfencing. The unfencing is required only
+/// if the node has never been unfenced. Otherwise each new resource would trigger it and restart
+/// all other resources.
 pub(crate) fn order_after(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -47,9 +49,10 @@ pub(crate) fn order_after(
     }
 }
 
-/// Requires the unfencing of a node, or of all nodes a device serves, because the device has
-/// changed. Who changes the disks of a device without a restart unfences the nodes before (`pcs stonith
-/// update-scsi-devices`), and their attributes say so.
+/// Requires a node to be unfenced again because the fence device `rsc` has changed.
+///
+/// Does nothing if the node's attributes show that it was already unfenced with the new parameters,
+/// as after `pcs stonith update-scsi-devices`.
 pub(crate) fn device_changed(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -72,7 +75,7 @@ fn require(cluster: &mut Cluster, book: &mut Book, node: NodeIx, reason: &str) {
     }
 }
 
-/// Tells whether a node was unfenced since it came up.
+/// Returns `true` if a node has been unfenced since it came up.
 fn node_unfenced(cluster: &Cluster, node: NodeIx) -> bool {
     cluster.attribute(node, "#node-unfenced").is_some_and(|text| !text.is_empty() && text != "0")
 }

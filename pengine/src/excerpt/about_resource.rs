@@ -1,4 +1,5 @@
-//! What a resource's place and the plan for it depend on ([`crate::explain`]).
+//! Reduces a CIB to the parts that affect the placement and actions of one resource, for
+//! [`crate::explain`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,24 +12,28 @@ use crate::basics::entry::base_name;
 use crate::read::configuration::unfencing_provided;
 use crate::report::explain::Explained;
 
-/// The elements of the resources section by their place in it, and how they hang together.
+/// The top-level resources and the constraints that connect them. A resource is identified by the
+/// position of its top-level element in the resources section.
 #[derive(Debug)]
 struct Links<'a> {
     outermost: Vec<&'a Element>,
-    /// Where a resource is, by its id.
+    /// The position of each resource's top-level element, by resource id.
     place: BTreeMap<&'a str, usize>,
-    /// What a template or tag stands for.
+    /// The member ids of each template and tag.
     collections: BTreeMap<&'a str, Vec<&'a str>>,
-    /// For each constraint, where the resource is that it names, if it names only one.
+    /// For each constraint that names exactly one resource, the position of that resource.
     alone: Vec<Option<usize>>,
-    /// What one constraint names, where that is more than one.
+    /// For each constraint that connects several top-level resources, their positions.
     together: Vec<BTreeSet<usize>>,
-    /// Which of those a resource is in.
+    /// For each resource position, the indices of the `linked_sets` that contain it.
     of: BTreeMap<usize, Vec<usize>>,
 }
 
-/// Leaves out the resources that have nothing to do with this one; none where it may depend on all, or is not
-/// configured. What is left explains it as the whole document does, as long as [`is_enough`] holds.
+/// Returns a copy of the CIB without the resources that are unrelated to `id`.
+///
+/// Returns `None` if the resource is not configured or may depend on all other resources. The
+/// excerpt explains the resource in the same way as the full CIB, provided that [`is_enough`]
+/// returns `true`.
 pub fn about_resource(document: &Element, id: &str, memory: &mut Memory) -> Option<Element> {
     if !memory.read(document) || counts_capacity(document) || unfencing_provided(document) {
         return None;
@@ -60,7 +65,7 @@ pub fn about_resource(document: &Element, id: &str, memory: &mut Memory) -> Opti
     let ids = links.place.iter().filter(|(_, place)| kept.contains(place));
     let ids: BTreeSet<&str> = ids.map(|(id, _)| *id).collect();
     histories.put_into(&mut excerpt, |_, history| {
-        // that a resource does not run matters only for the few that are kept
+        // An idle history matters only if its resource is kept.
         let matters = |id: &str| match history.tells {
             Tells::Idle => ids.contains(id),
             Tells::Runs(_) | Tells::More => is_kept(id),
@@ -70,8 +75,10 @@ pub fn about_resource(document: &Element, id: &str, memory: &mut Memory) -> Opti
     Some(excerpt)
 }
 
-/// Tells whether an excerpt explains a resource as the whole document would. Where several nodes are equally good,
-/// it matters how many resources each has, and an excerpt does not know that.
+/// Returns `true` if an excerpt explains a resource in the same way as the full CIB.
+///
+/// This is not the case if a related resource had a tie between nodes. Ties are broken by the
+/// number of resources per node, which an excerpt does not preserve.
 pub fn is_enough<Graph>(excerpt: &Element, id: &str, explained: &Explained<Graph>) -> bool {
     let Some(links) = Links::of(excerpt) else { return false };
     let Some(related) = links.related(id) else { return false };
@@ -80,15 +87,17 @@ pub fn is_enough<Graph>(excerpt: &Element, id: &str, explained: &Explained<Graph
     !explained.close.iter().any(is_close)
 }
 
-/// Tells whether it matters for a resource how much room others take.
+/// Returns `true` if `placement-strategy` is set, in which case any resource's utilization can
+/// affect any other resource.
 fn counts_capacity(document: &Element) -> bool {
     let options = document.at(&["configuration", "crm_config"]);
     let mut options = options.into_iter().flat_map(Element::descendants);
     options.any(|option| option.get("name") == Some("placement-strategy"))
 }
 
-/// Returns the resources that may have consequences for nodes: fence devices, what loses a ticket, what failed, what
-/// is under way, and what runs on a node that is not quite here.
+/// Returns the positions of resources that can affect whole nodes: fence devices, and resources
+/// that have a ticket constraint, have failed, have pending operations, or run on a node that is
+/// not a full member.
 fn disturbed(document: &Element, links: &Links<'_>, histories: &Histories) -> BTreeSet<usize> {
     let any_device = links.outermost.iter().any(|one| one.name() == "template" && is_device(one));
     let may_be_device =
@@ -113,14 +122,14 @@ fn disturbed(document: &Element, links: &Links<'_>, histories: &Histories) -> BT
     found
 }
 
-/// Tells whether a resource is a fence device, or has one in it.
+/// Returns `true` if a resource is or contains a fence device.
 fn is_device(resource: &Element) -> bool {
     resource.get("class") == Some("stonith") || resources::members(resource).any(is_device)
 }
 
-/// Returns all ids of resources, templates and tags that a constraint names.
+/// Returns the ids of all resources, templates and tags that a constraint refers to.
 fn named(constraint: &Element) -> impl Iterator<Item = &str> {
-    // one pass over the attributes: there may be thousands of constraints
+    // There may be thousands of constraints, so scan the attributes only once.
     let is_side = |name: &str| matches!(name, "rsc" | "with-rsc" | "first" | "then");
     let sides = constraint.attributes().filter(move |(name, _)| is_side(name)).map(|(_, id)| id);
     let sets = constraint.children_named("resource_set").flat_map(Element::children);
@@ -162,7 +171,7 @@ impl<'a> Links<'a> {
         let alone = first.filter(|_| second.is_none()).and_then(|id| self.place.get(id).copied());
         self.alone.push(alone);
         if alone.is_some() {
-            // most constraints are about the nodes of one resource
+            // Most constraints are locations of a single resource and connect nothing.
             return;
         }
         let places: BTreeSet<usize> = named(constraint).flat_map(|id| self.places(id)).collect();
@@ -174,7 +183,7 @@ impl<'a> Links<'a> {
         }
     }
 
-    /// Returns where a resource is, or what a template or tag stands for.
+    /// Returns the position of a resource, or the positions of all members of a template or tag.
     fn places(&self, id: &str) -> BTreeSet<usize> {
         let mut found = BTreeSet::new();
         let (mut open, mut known) = (vec![id], BTreeSet::new());
@@ -192,7 +201,7 @@ impl<'a> Links<'a> {
         found
     }
 
-    /// Tells whether all that an id stands for is among some places.
+    /// Returns `true` if every resource that `id` refers to has its position in `places`.
     fn are_in(&self, id: &str, places: &BTreeSet<usize>) -> bool {
         match self.place.get(id) {
             Some(place) => places.contains(place),
@@ -200,8 +209,8 @@ impl<'a> Links<'a> {
         }
     }
 
-    /// Returns a resource with all that it may depend on; none where that cannot be told: instances of clones
-    /// share the nodes among themselves.
+    /// Returns the positions of a resource and of all resources that it may depend on. Returns
+    /// `None` if these include a clone or bundle, whose placement depends on all resources.
     fn related(&self, id: &str) -> Option<BTreeSet<usize>> {
         let related = self.whole(BTreeSet::from([*self.place.get(id)?]));
         let is_simple = |at: &usize| {
@@ -211,7 +220,8 @@ impl<'a> Links<'a> {
         related.iter().all(is_simple).then_some(related)
     }
 
-    /// Adds all that constraints tie to these resources.
+    /// Extends a set of positions with all resources that are transitively connected to it by
+    /// constraints.
     fn whole(&self, some: BTreeSet<usize>) -> BTreeSet<usize> {
         let mut open: Vec<usize> = some.iter().copied().collect();
         let mut found = some;

@@ -1,4 +1,4 @@
-//! What the histories of a document tell, remembered for the next document.
+//! Classifies the operation histories in a CIB and caches the results for the next CIB.
 
 use std::collections::BTreeMap;
 use std::iter::Flatten;
@@ -10,24 +10,25 @@ use cib::Element;
 use super::quiet_history::{Tells, read};
 use super::replace_child;
 
-/// What the histories of a document tell.
+/// A cache of the classified operation histories of a CIB.
 ///
-/// Trees share what they have in common, so a history that is the same piece of memory as one of the document before is
-/// not read again. With 1,000 resources to read them all takes longer than everything else that an excerpt needs.
+/// Successive CIBs share unchanged subtrees, so a history at the same address is not parsed again.
+/// With 1,000 resources, parsing all histories would take longer than the rest of building an
+/// excerpt.
 #[derive(Debug, Default)]
 pub(super) struct Histories {
-    /// Those of each element of the status section.
+    /// The histories of each child of the status section.
     of_states: Vec<Vec<History>>,
 }
 
-/// The operations of one resource on one node.
+/// The operation history of one resource on one node.
 #[derive(Debug)]
 pub(super) struct History {
     whole: Arc<Element>,
-    /// A copy: to look it up in thousands of elements takes milliseconds.
+    /// The resource id, cached because looking it up in thousands of elements takes milliseconds.
     id: Option<Box<str>>,
     pub(super) tells: Tells,
-    /// Whether the resource is the connection to a node.
+    /// `true` if the resource is a remote node connection.
     pub(super) is_of_remote: bool,
 }
 
@@ -46,12 +47,13 @@ impl History {
         self.id.as_deref()
     }
 
-    /// Returns the history as it is.
+    /// Returns the complete history element.
     pub(super) fn whole(&self) -> Arc<Element> {
         Arc::clone(&self.whole)
     }
 
-    /// Returns a history that says no more than that the resource runs, where it does.
+    /// Returns a minimal history that records only that the resource is running, or `None` if it is
+    /// not running normally.
     pub(super) fn brief(&self) -> Option<Arc<Element>> {
         match &self.tells {
             Tells::Runs(brief) => Some(Arc::clone(brief)),
@@ -61,7 +63,7 @@ impl History {
 }
 
 impl Histories {
-    /// Reads what is new in a document, and forgets what is no longer there.
+    /// Updates the cache from a CIB, classifying new histories and dropping those that are gone.
     pub(super) fn read(&mut self, document: &Element) {
         let mut before = Before::new(std::mem::take(&mut self.of_states));
         let states = document.child("status").into_iter().flat_map(Element::children);
@@ -75,13 +77,13 @@ impl Histories {
             .collect();
     }
 
-    /// Returns the histories in each element of the status section.
+    /// Returns the histories of each child of the status section.
     pub(super) fn of_states(&self) -> impl Iterator<Item = &[History]> {
         self.of_states.iter().map(Vec::as_slice)
     }
 
-    /// Puts others in the place of the histories of a copy: what `other` returns for each, and for the position of the
-    /// element of the status section that it is in.
+    /// Replaces each history in `copy` with the result of `other`, or removes it if that is `None`.
+    /// `other` receives the position of the enclosing node state and the history.
     pub(super) fn put_into(
         &self,
         copy: &mut Element,
@@ -91,7 +93,7 @@ impl Histories {
         for (at, (state, histories)) in states.zip(&self.of_states).enumerate() {
             let Some(lrm) = state.child_mut("lrm") else { continue };
             replace_child(lrm, "lrm_resources", |list| {
-                // a list of its own: to copy the whole one first would touch every history
+                // Build a new list, because cloning the old one would touch every history.
                 let mut others = list.without_content();
                 histories.iter().filter_map(|one| other(at, one)).for_each(|one| others.push(one));
                 Arc::new(others)
@@ -100,11 +102,12 @@ impl Histories {
     }
 }
 
-/// The histories of the document before.
+/// The cached histories of the previous CIB.
 struct Before {
-    /// In the order of that document, which is nearly always that of the next one, too.
+    /// The remaining histories in document order, which rarely changes between CIBs.
     next: Flatten<vec::IntoIter<Vec<History>>>,
-    /// Those that were passed over, by their addresses: each stands for nothing else as long as the history is kept.
+    /// The skipped histories, by address. An address cannot be reused while its history is held
+    /// here.
     passed: BTreeMap<usize, History>,
 }
 
@@ -113,7 +116,8 @@ impl Before {
         Self { next: of_states.into_iter().flatten(), passed: BTreeMap::new() }
     }
 
-    /// Takes out what was read of a history, if it is the same one.
+    /// Removes and returns the cached entry for `history`, if the previous CIB had the same
+    /// allocation.
     fn take(&mut self, history: &Arc<Element>) -> Option<History> {
         let address = |history: &Arc<Element>| Arc::as_ptr(history).addr();
         if let Some(passed) = self.passed.remove(&address(history)) {
@@ -163,7 +167,7 @@ mod tests {
         let mut read_anew = |document: &Element| -> Vec<String> {
             histories.read(document);
             let all = histories.of_states.iter_mut().flatten();
-            // what is known is made wrong, so that one that is read anew differs
+            // Overwrite each cached result, so that a history that is classified again stands out.
             let news = all.filter_map(|history| match &history.tells {
                 Tells::Runs(_) => {
                     history.tells = Tells::More;

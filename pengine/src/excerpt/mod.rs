@@ -1,5 +1,7 @@
-//! Excerpts: as much of a document as a question needs. Most of a large one tells that all is well with resources
-//! that nobody asked about, and to send and read that takes longer than to answer.
+//! Builds excerpts of a CIB that contain only what a query needs.
+//!
+//! Most of a large CIB describes healthy, unrelated resources. Sending and parsing that data would
+//! take longer than the query itself.
 
 mod about_resource;
 mod histories;
@@ -16,18 +18,20 @@ use cib::{Content, Element};
 use histories::Histories;
 use state_excerpt::Brief;
 
-/// What is remembered from one excerpt for the next, which is mostly of nearly the same document.
+/// A cache that is kept between excerpts, because successive CIBs are usually almost identical.
 #[derive(Debug, Default)]
 pub struct Memory {
     histories: Histories,
     configuration: Option<Brief>,
-    /// The resources section, and whether something in it makes nodes.
+    /// The resources section, and `true` if it defines remote, guest or bundle nodes.
     resources: Option<(Arc<Element>, bool)>,
 }
 
 impl Memory {
-    /// Reads what is new in a document, and tells whether anything can be left out of it: resources that make nodes have
-    /// consequences for all others, and what an old schema says means something else today.
+    /// Updates the cache from a CIB and returns `true` if an excerpt can be built.
+    ///
+    /// An excerpt is not possible with remote, guest or bundle nodes, which affect all resources.
+    /// It is also not possible with an old schema, whose semantics differ.
     fn read(&mut self, document: &Element) -> bool {
         self.histories.read(document);
         let schema = document.get("validate-with").unwrap_or("none");
@@ -43,7 +47,8 @@ impl Memory {
     }
 }
 
-/// Tells whether there are nodes that resources make, or have made before these were deleted.
+/// Returns `true` if the CIB has remote or guest nodes, including those whose resources have been
+/// deleted.
 fn has_made_nodes(document: &Element, histories: &Histories) -> bool {
     let mut nodes =
         document.at(&["configuration", "nodes"]).into_iter().flat_map(Element::children);
@@ -66,12 +71,12 @@ fn makes_nodes(resources: &Element) -> bool {
     })
 }
 
-/// Tells whether something here or below stands for what is written elsewhere.
+/// Returns `true` if the element or any descendant has an `id-ref`.
 fn refers(element: &Element) -> bool {
     element.descendants().any(|one| one.get("id-ref").is_some())
 }
 
-/// Puts another element in the place of the first child of this name.
+/// Replaces the first child named `name` with the result of calling `other` on it.
 fn replace_child(parent: &mut Element, name: &str, other: impl FnOnce(&Element) -> Arc<Element>) {
     let mut children = parent.content_mut().iter_mut().filter_map(|content| match content {
         Content::Element(child) => Some(child),

@@ -1,4 +1,4 @@
-//! Histories that tell nothing out of the ordinary.
+//! Recognizes operation histories that contain nothing unusual.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use crate::basics::outcome::{exec, rc};
 use crate::basics::task;
 use crate::basics::values;
 
-/// What of a start says that the resource runs.
+/// The attributes of a start entry that are needed to show that the resource is running.
 const TELLING: [&str; 8] = [
     "id",
     "operation",
@@ -21,18 +21,18 @@ const TELLING: [&str; 8] = [
     "transition-magic",
 ];
 
-/// What the history of a resource on a node tells.
+/// The classification of a resource's operation history on one node.
 #[derive(Debug)]
 pub(super) enum Tells {
-    /// It does not run there: nothing was found, or it was stopped.
+    /// The resource is not running: a probe found it inactive, or it was stopped.
     Idle,
-    /// It was started, and every monitor went well. The history here says no more than that.
+    /// The resource was started and every monitor succeeded. Contains a minimal equivalent history.
     Runs(Arc<Element>),
-    /// Something else, which may have consequences.
+    /// Any other history, such as one with failures or pending operations.
     More,
 }
 
-/// Reads a history.
+/// Classifies a history.
 pub(super) fn read(history: &Element) -> Tells {
     if history.get("shutdown-lock").is_some() {
         return Tells::More;
@@ -60,7 +60,7 @@ pub(super) fn read(history: &Element) -> Tells {
         Some(task::START) if went_as_expected(&last, rc::OK) => {
             Tells::Runs(Arc::new(brief(history, &last.xml)))
         }
-        // monitors of the time before stay in the history
+        // Monitor entries from before the stop remain in the history.
         Some(task::STOP) if went_as_expected(&last, rc::OK) && monitored < last.call_id => {
             Tells::Idle
         }
@@ -72,7 +72,7 @@ pub(super) fn read(history: &Element) -> Tells {
 fn brief(history: &Element, start: &Element) -> Element {
     let mut entry = Element::new("lrm_rsc_op");
     for name in TELLING {
-        // the second of the last two says the same once more
+        // `transition-magic` is redundant if `transition-key` is present.
         if let Some(value) = start.get(name)
             && (name != "transition-magic" || entry.get("transition-key").is_none())
         {
@@ -86,7 +86,8 @@ fn went_as_expected(entry: &Entry, rc: i32) -> bool {
     entry.rc == rc && entry.expected() == rc
 }
 
-/// Returns the states of nodes, each with whether that node is configured and a member that takes part in everything.
+/// Returns each node state, paired with `true` if the node is configured and is a full cluster
+/// member.
 pub(super) fn states(document: &Element) -> impl Iterator<Item = (&Element, bool)> {
     let nodes = document.at(&["configuration", "nodes"]).into_iter().flat_map(Element::children);
     let nodes: Vec<&Element> = nodes.collect();
@@ -98,7 +99,7 @@ pub(super) fn states(document: &Element) -> impl Iterator<Item = (&Element, bool
 }
 
 fn takes_part(state: &Element) -> bool {
-    // since when, or simply whether
+    // The value is either a boolean or the time at which the node joined.
     let is_so = |text: &str| values::truth(Some(text)) || values::number(text) > Some(0);
     state.get("in_ccm").is_some_and(is_so)
         && state.get("crmd").is_some_and(|text| text == "online" || values::number(text) > Some(0))
@@ -136,7 +137,8 @@ mod tests {
         assert_eq!(told(std::slice::from_ref(&start)), "runs");
         assert_eq!(told(&[start.clone(), good.clone()]), "runs");
         assert_eq!(told(&[entry("stop", 0, 7, 0, 0), good.clone()]), "idle");
-        // found running, failed, monitored after the stop, still on its way, nothing at all
+        // The cases are: found running, failed start, failed monitor, monitored after the stop,
+        // pending, and empty.
         assert_eq!(told(&[entry("monitor", 0, 1, 0, 7)]), "more");
         assert_eq!(told(&[entry("start", 0, 5, 1, 0)]), "more");
         assert_eq!(told(&[start.clone(), entry("monitor", 9, 6, 7, 0)]), "more");

@@ -1,4 +1,5 @@
-//! What the state of nodes and resources is read from ([`crate::status::read`]).
+//! Reduces a CIB to the parts that [`crate::status::read`] needs to determine the state of nodes
+//! and resources.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,14 +12,15 @@ use super::quiet_history::{Tells, states};
 use super::{Memory, refers, replace_child};
 use crate::basics::values;
 
-/// Where a primitive runs on which nothing else is to be said: the position of the node's state.
+/// A map from the id of each healthy, running primitive to the position of its node in the status
+/// section.
 type Running<'a> = BTreeMap<&'a str, usize>;
 
-/// What the state depends on of a configuration.
+/// A cached copy of the configuration, without the parts that do not affect the status.
 #[derive(Debug)]
 pub(super) struct Brief {
     whole: Arc<Element>,
-    /// The primitives of which only is to be said that they run.
+    /// The ids of the healthy, running primitives for which this copy was built.
     running: Vec<String>,
     brief: Arc<Element>,
 }
@@ -29,7 +31,7 @@ impl Brief {
         if let Some(constraints) = brief.child_mut("constraints") {
             constraints.retain_children(|constraint| !is_preference(constraint));
         }
-        // the operations of one resource may be those of another one, too
+        // Keep the operations if another resource has an `id-ref`, which could point to them.
         if let Some(resources) = brief.child_mut("resources")
             && !resources.children().any(|one| !is_quiet(one, running) && refers(one))
         {
@@ -39,15 +41,18 @@ impl Brief {
         Self { whole: Arc::clone(whole), running, brief: Arc::new(brief) }
     }
 
-    /// Tells whether this is still what the state depends on.
+    /// Returns `true` if this copy was built from the same configuration and the same running
+    /// primitives.
     fn is_of(&self, whole: &Arc<Element>, running: &Running<'_>) -> bool {
         Arc::ptr_eq(&self.whole, whole)
             && self.running.iter().map(String::as_str).eq(running.keys().copied())
     }
 }
 
-/// Leaves out what the state of nodes and resources does not depend on; none where nothing can be left out. Of a
-/// primitive that runs well on one node only that is left.
+/// Returns a copy of the CIB without the parts that do not affect the state of nodes and resources,
+/// or `None` if nothing can be omitted.
+///
+/// The history of a primitive that runs normally on one node is reduced to its start entry.
 pub fn for_state(document: &Element, memory: &mut Memory) -> Option<Element> {
     if !memory.read(document) {
         return None;
@@ -72,7 +77,8 @@ pub fn for_state(document: &Element, memory: &mut Memory) -> Option<Element> {
     Some(excerpt)
 }
 
-/// Finds the primitives, outside and in groups, that run well on one node and have never failed.
+/// Finds the top-level and grouped primitives that run normally on exactly one node and have no
+/// recorded failures.
 fn running<'a>(document: &'a Element, histories: &Histories) -> Running<'a> {
     let mut found: BTreeMap<&str, Option<usize>> = BTreeMap::new();
     let resources = document.at(&["configuration", "resources"]);
@@ -101,7 +107,7 @@ fn running<'a>(document: &'a Element, histories: &Histories) -> Running<'a> {
     found.into_iter().filter_map(|(id, place)| Some((id, place?))).collect()
 }
 
-/// Returns the resources that have a fail count in this state of a node.
+/// Returns the ids of the resources that have failure attributes in a `node_state` element.
 fn failed(state: &Element) -> impl Iterator<Item = &str> {
     let attributes = state.children_named("transient_attributes").flat_map(Element::descendants);
     attributes.filter_map(|pair| {
@@ -112,7 +118,7 @@ fn failed(state: &Element) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Tells whether an element is a primitive of which only is to be said that it runs.
+/// Returns `true` if an element is one of the `running` primitives and does not use a template.
 fn is_quiet(element: &Element, running: &Running<'_>) -> bool {
     element.name() == "primitive"
         && element.get("template").is_none()
@@ -130,8 +136,8 @@ fn leave_out_operations(within: &mut Element, running: &Running<'_>) {
     }
 }
 
-/// Tells whether a constraint only says that a resource may well run on a node: displays show what speaks against
-/// one.
+/// Returns `true` for a plain location constraint with a non-negative score. Status displays show
+/// only bans, so they do not need such constraints.
 fn is_preference(constraint: &Element) -> bool {
     constraint.name() == "rsc_location"
         && constraint.content().is_empty()

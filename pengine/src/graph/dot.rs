@@ -1,4 +1,4 @@
-//! The graph for graphviz, with the actions that are blocked.
+//! Writes the transition graph in Graphviz format, including blocked actions.
 
 use std::fmt::Write as _;
 
@@ -7,7 +7,8 @@ use crate::basics::task;
 use crate::graph::graph_parts::Graph;
 use crate::state::action::{key_text, relation::IF_ON_SAME_NODE_OR_TARGET};
 
-/// Writes the graph; `all`: with optional actions, too.
+/// Returns the graph in Graphviz format. If `all` is set, optional and unmanaged actions are
+/// included.
 pub(crate) fn write(graph: &Graph, all: bool) -> String {
     let book = &graph.placed().book;
     let cluster = &graph.placed().cluster;
@@ -56,7 +57,7 @@ pub(crate) fn write(graph: &Graph, all: bool) -> String {
     out
 }
 
-/// An action's name, with its node.
+/// Returns an action's label, which includes its node.
 fn name(graph: &Graph, index: ActionIx) -> String {
     let book = &graph.placed().book;
     let cluster = &graph.placed().cluster;
@@ -92,8 +93,8 @@ fn name(graph: &Graph, index: ActionIx) -> String {
     }
 }
 
-/// Where an action that was given no node would happen: it is told of as one of its resource's steps
-/// from where that is to where it shall be.
+/// Returns the node to display for a start, promote or demote action that has no node: the
+/// resource's assigned node.
 fn assumed_node(graph: &Graph, index: ActionIx) -> Option<NodeIx> {
     let placed = graph.placed();
     let (cluster, action) = (&placed.cluster, &placed.book[index]);

@@ -1,4 +1,5 @@
-//! What an action's agent is told: parameters, and what `CRM_meta_` says about the action.
+//! Writes an action's `attributes` element, which holds the agent's parameters and the `CRM_meta_*`
+//! values.
 
 use crate::actions::planned::Planned;
 use crate::actions::remote_order::about;
@@ -11,16 +12,15 @@ use crate::place::placing::Placed;
 use crate::state::action::Action;
 use crate::state::cluster::{Cluster, Variant};
 
-/// Names with values; of one name the last value counts.
+/// The name/value pairs of an action. If a name is repeated, the last value wins.
 #[derive(Debug, Default)]
 pub(crate) struct Attributes<'a> {
     all: Vec<(Part, Value<'a>)>,
-    /// Where names and numbers are, one behind the other: each on its own would take a piece of
-    /// memory.
+    /// A shared buffer for all names and formatted numbers, which avoids one allocation for each.
     texts: String,
 }
 
-/// A part of [`Attributes::texts`].
+/// A byte range in [`Attributes::texts`].
 type Part = std::ops::Range<usize>;
 
 #[derive(Debug)]
@@ -47,13 +47,14 @@ impl<'a> Attributes<'a> {
         begin..self.texts.len()
     }
 
-    /// Says something about the action or its resource.
+    /// Adds a meta-attribute. The name gets the prefix `CRM_meta_`, and its dashes become
+    /// underscores.
     pub(crate) fn meta(&mut self, name: &str, value: &'a str) {
         let name = self.meta_name(name);
         self.all.push((name, Value::Text(value)));
     }
 
-    /// As [`Self::meta`], with a number.
+    /// Like [`Self::meta`], but for a numeric value.
     fn meta_number(&mut self, name: &str, number: usize) {
         let name = self.meta_name(name);
         let begin = self.texts.len();
@@ -61,7 +62,7 @@ impl<'a> Attributes<'a> {
         self.all.push((name, Value::Number(begin..self.texts.len())));
     }
 
-    /// Brings them in order, one of each name.
+    /// Sorts the pairs by name and keeps only the last value of each name.
     fn sort(&mut self) {
         let names = self.texts.as_bytes();
         self.all.sort_by(|a, b| names[a.0.clone()].cmp(&names[b.0.clone()]));
@@ -85,7 +86,8 @@ impl<'a> Attributes<'a> {
     }
 }
 
-/// Writes the `<attributes>` of an action; tells when its parameters may be others.
+/// Writes the `<attributes>` element of an action. Returns the next time at which a rule may change
+/// its parameters.
 pub(crate) fn write(graph: &Graph, action: ActionIx, out: &mut dyn Markup) -> NextChange {
     let cluster = &graph.placed().cluster;
     let known = &graph.placed().book[action];
@@ -95,9 +97,9 @@ pub(crate) fn write(graph: &Graph, action: ActionIx, out: &mut dyn Markup) -> Ne
         Some(rsc) => parameters(graph, known, rsc, &mut next),
         None => Default::default(),
     };
-    // as much as most actions have
+    // These capacities are enough for most actions.
     let mut all = Attributes { all: Vec::with_capacity(16), texts: String::with_capacity(256) };
-    // the later ones go before: what the operation sets before what its resource does
+    // Later values win, so the operation's parameters override the resource's.
     for (name, value) in parameters.iter().chain(&own) {
         all.set(name, value);
     }
@@ -119,7 +121,8 @@ pub(crate) fn write(graph: &Graph, action: ActionIx, out: &mut dyn Markup) -> Ne
     guest_meta(&graph.ordered.planned, action, &mut all);
     all.sort();
     out.open("attributes");
-    // no name for an attribute; very old agents have such parameters
+    // An XML attribute name cannot start with a digit, but some very old agents have such
+    // parameters.
     let numbered = |name: &str| name.starts_with(|first: char| first.is_ascii_digit());
     for (name, value) in all.iter().filter(|(name, _)| !numbered(name)) {
         out.attribute(name, value);
@@ -134,7 +137,7 @@ pub(crate) fn write(graph: &Graph, action: ActionIx, out: &mut dyn Markup) -> Ne
     next
 }
 
-/// The parameters that a resource has, and those that the operation has in its stead.
+/// Returns the resource's parameters and the operation's own parameters, which override them.
 fn parameters(
     graph: &Graph,
     action: &Action,
@@ -159,7 +162,8 @@ fn parameters(
     (parameters, own)
 }
 
-/// Says what an action's resource, or what that is in, is.
+/// Adds the meta-attributes that depend on the kind of `rsc`, which is the action's resource or one
+/// of its ancestors.
 fn describe<'a>(cluster: &'a Cluster, rsc: ResourceIx, all: &mut Attributes<'a>) {
     let one = &cluster[rsc];
     match &one.variant {
@@ -195,7 +199,7 @@ fn describe<'a>(cluster: &'a Cluster, rsc: ResourceIx, all: &mut Attributes<'a>)
     }
 }
 
-/// Tells agents on a guest which host it is on, where they want to know.
+/// For an action on a guest node, adds the meta-attributes that identify the guest's physical host.
 pub(crate) fn guest_meta<'a>(planned: &'a Planned, action: ActionIx, all: &mut Attributes<'a>) {
     let (cluster, known) = (&planned.placed.cluster, &planned.placed.book[action]);
     let (Some(node), Some(rsc)) = (known.node, known.resource) else { return };

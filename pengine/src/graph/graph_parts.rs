@@ -1,14 +1,14 @@
-//! The graph while it is being written, and what its two forms share.
+//! The state and helpers shared by the XML and Graphviz writers of the transition graph.
 
 use crate::order::flags::Ordered;
 use crate::place::placing::Placed;
 use crate::state::action::Action;
 
-/// The graph while it is being written.
+/// A transition graph that is being written.
 #[derive(Debug)]
 pub(crate) struct Graph {
     pub(crate) ordered: Ordered,
-    /// How many synapses there are so far.
+    /// The number of synapses written so far.
     pub(super) synapses: usize,
 }
 
@@ -26,7 +26,8 @@ impl Graph {
     }
 }
 
-/// The key of a notification whose meta-attributes of these names say when it comes, and about what.
+/// Returns the operation key of a notification. `when` and `about` name the meta-attributes that
+/// hold its phase and its operation.
 pub(crate) fn notification_key(history: &str, action: &Action, when: &str, about: &str) -> String {
     let word = |name: &str| action.meta.get(name).unwrap_or_default();
     format!("{history}_{}_notify_{}_0", word(when), word(about))

@@ -1,4 +1,4 @@
-//! Tells remote nodes whether they are in maintenance.
+//! Propagates changes of maintenance mode to remote nodes.
 
 use crate::basics::index::NodeIx;
 use crate::basics::markup::Markup;

@@ -1,4 +1,4 @@
-//! The transition summary: what will happen to each resource, and why.
+//! The transition summary, which lists the scheduled change of each resource and its reason.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
@@ -7,10 +7,10 @@ use crate::basics::role::Role;
 use crate::basics::task;
 use crate::basics::task::Key;
 
-/// Columns of names and details are at least this wide.
+/// The minimum width of the name and details columns.
 const WIDTH_MIN: usize = 5;
 
-/// All lines of the summary, in order.
+/// Returns all lines of the summary, in order.
 pub(crate) fn lines(planned: &Planned) -> Vec<PlannedAction> {
     let mut out = Vec::new();
     let placed = &planned.placed;
@@ -51,7 +51,7 @@ pub(crate) fn lines(planned: &Planned) -> Vec<PlannedAction> {
         resource(planned, rsc, &mut out);
     }
     let items = &mut out[fencings..];
-    // a longer name makes room for two characters more, which the next ones may fill
+    // A name that exceeds the current width widens the column to its length plus two.
     let name_width = items.iter().fold(WIDTH_MIN, |width, item| {
         if item.subject.len() > width { item.subject.len() + 2 } else { width }
     });
@@ -110,7 +110,7 @@ fn primitive(planned: &Planned, rsc: ResourceIx, out: &mut Vec<PlannedAction>) {
         return;
     }
     let item = Item { planned, rsc, role };
-    // what may not happen can be on no node, and is told of all the same
+    // An unrunnable action may have no node, but it must still be reported.
     let find = |task: task::Task, node: Option<NodeIx>| {
         book.matching(rsc, Key::once(task), node).first().copied()
     };

@@ -1,4 +1,4 @@
-//! The last phase: the transition graph as the controller reads it.
+//! Writes the transition graph as XML for the controller.
 
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::markup::{Digits, Markup};
@@ -10,14 +10,14 @@ use crate::order::in_graph;
 use crate::state::action::key_text;
 use crate::state::cluster::Resource;
 
-/// Builds the plan; the graph goes where `out` takes it.
+/// Builds the plan, writing the transition graph to `out`.
 pub(crate) fn build<M: Markup>(ordered: Ordered, options: &Options, mut out: M) -> Plan<M::Done> {
     let Plan { graph: (), scores, utilization, dot, report } = tell(ordered, options, &mut out);
     Plan { graph: out.finish(), scores, utilization, dot, report }
 }
 
-/// As [`build`], but for the end of the document. (Where it goes is asked at run time, so that the
-/// scheduler is there once, in one place, and not again for each kind of place.)
+/// Does the work of [`build`], except for finishing `out`. Dynamic dispatch avoids compiling this
+/// code once per sink type.
 fn tell(ordered: Ordered, options: &Options, out: &mut dyn Markup) -> Plan<()> {
     let mut graph = Graph::new(ordered);
     graph.write(options, out);
@@ -81,7 +81,7 @@ impl Graph {
 
     fn add_resource(&mut self, rsc: ResourceIx, out: &mut dyn Markup) {
         if self.placed().cluster[rsc].is_bundle() {
-            // its own actions, all of them points in time, come after all resources
+            // The bundle's own pseudo-actions are written later, after all resources.
             for part in crate::place::bundle_place::parts(&self.placed().cluster, rsc) {
                 self.add_resource(part, out);
             }
@@ -93,7 +93,7 @@ impl Graph {
                 planned.flags_of(action, None);
             }
             crate::actions::notify::complete(planned, rsc);
-            // its points in time come after what its instances do
+            // A clone's pseudo-actions are written after the actions of its instances.
             self.add_children(rsc, out);
         }
         for action in self.placed().book.of_resource(rsc).to_vec().into_iter().rev() {
@@ -108,7 +108,7 @@ impl Graph {
         }
     }
 
-    /// Sorts an action's inputs and leaves one of each.
+    /// Sorts an action's inputs and merges duplicates.
     fn dedupe(&mut self, action: ActionIx) {
         let known = &mut self.placed_mut().book[action];
         if std::mem::replace(&mut known.processed, true) {
@@ -152,7 +152,7 @@ impl Graph {
         out.close();
     }
 
-    /// Begins the next synapse up to where its action goes.
+    /// Opens the next `synapse` element and its `action_set`.
     pub(crate) fn begin_synapse(&mut self, priority: i64, out: &mut dyn Markup) {
         out.open("synapse");
         out.attribute("id", Digits::of_count(self.synapses).text());
@@ -169,7 +169,8 @@ impl Graph {
         i64::from(known.priority).max(of_resource).max(0)
     }
 
-    /// Begins an action with the attributes by which it is known, also where others wait for it.
+    /// Opens an action's element and writes its identifying attributes. Used both for the action
+    /// itself and for triggers that refer to it.
     pub(crate) fn begin_action(&self, action: ActionIx, out: &mut dyn Markup) {
         let known = &self.placed().book[action];
         let cluster = &self.placed().cluster;
@@ -188,7 +189,7 @@ impl Graph {
         }
         out.attribute("id", Digits::of_count(action.position() + 1).text());
         let operation = match &known.name {
-            // points that stand for themselves are their own operation
+            // A named pseudo-action uses its name as the operation.
             Some(name) if known.pseudo && known.task != task::STONITH => &**name,
             _ => known.task.name(),
         };
@@ -218,13 +219,14 @@ impl Graph {
         }
     }
 
-    /// The node that an action names: points in time have none, but for fencings.
+    /// Returns the node to write for an action. Pseudo-actions have none, except for fencing.
     pub(crate) fn told_node(&self, action: ActionIx) -> Option<NodeIx> {
         let known = &self.placed().book[action];
         known.node.filter(|_| !known.pseudo || known.task == task::STONITH)
     }
 
-    /// Tells the rest of an action that is to be carried out.
+    /// Writes the remaining details of an action: its resource, its attributes and the nodes that
+    /// it takes down.
     pub(crate) fn fill_action(&mut self, action: ActionIx, out: &mut dyn Markup) {
         let known = &self.placed().book[action];
         let cluster = &self.placed().cluster;
@@ -243,7 +245,7 @@ impl Graph {
         }
     }
 
-    /// Lists the nodes that an action takes down.
+    /// Writes the `downed` element, which lists the nodes that an action takes down.
     fn downed(&self, action: ActionIx, out: &mut dyn Markup) {
         let cluster = &self.placed().cluster;
         let Some(nodes) = self.downs(action) else { return };
@@ -279,7 +281,7 @@ impl Graph {
                 if !cluster[rsc].is_remote || known.pseudo {
                     return None;
                 }
-                // the connection may only be on its way elsewhere
+                // The remote node stays up if its connection is only migrating.
                 let moving = self.placed().book.of_resource(rsc).iter().any(|other| {
                     let other = &self.placed().book[*other];
                     other.task == task::MIGRATE_FROM && other.in_graph_soon()
@@ -293,7 +295,7 @@ impl Graph {
         }
     }
 
-    /// Whether a relation is in the graph.
+    /// Returns `true` if the action's input at index `at` was written to the graph.
     pub(crate) fn in_graph(&self, action: ActionIx, at: usize) -> bool {
         self.placed().book[action].before[at].in_graph
     }
@@ -305,7 +307,7 @@ impl crate::state::action::Action {
     }
 }
 
-/// Says what agent an action is for.
+/// Writes the `primitive` element, which identifies an action's resource and agent.
 fn primitive(rsc: &Resource, out: &mut dyn Markup) {
     out.open("primitive");
     let xml_id = rsc.xml.id().unwrap_or_default();
@@ -327,7 +329,8 @@ fn primitive(rsc: &Resource, out: &mut dyn Markup) {
     out.close();
 }
 
-/// An action's key as the history of its resource will have it.
+/// Returns an action's key as it will be recorded in the operation history, where the resource has
+/// the id `history`.
 fn historical_key(history: &str, action: &crate::state::action::Action) -> String {
     match action.task {
         task::NOTIFY => notification_key(history, action, "notify_type", "notify_operation"),

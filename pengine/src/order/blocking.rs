@@ -1,11 +1,12 @@
-//! What can't start keeps what must be with it from starting, too.
+//! Blocks resources that have a mandatory colocation with a resource that cannot start.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::{ActionIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task::{self, Task};
 
-/// Blocks the dependents of a start or promotion that can't happen.
+/// If `action` is an unrunnable start or promote, blocks the resources that must be colocated with
+/// its resource.
 pub(crate) fn block_dependents(planned: &mut Planned, action: ActionIx) {
     let known = &planned.placed.book[action];
     let Some(rsc) = known.resource else { return };
@@ -43,7 +44,7 @@ pub(crate) fn block_dependents(planned: &mut Planned, action: ActionIx) {
     }
 }
 
-/// Colocations with a resource, its members and what it is in.
+/// Returns the colocations whose primary is `rsc` or, if it is a group, one of its members.
 fn colocations_with(planned: &Planned, rsc: ResourceIx) -> Vec<crate::basics::index::ColocationIx> {
     let mut found = planned.placed.rules.own_with_this(rsc).to_vec();
     if planned.placed.cluster[rsc].is_group() {

@@ -1,11 +1,13 @@
-//! Which part of a bundle its actions are about.
+//! Determines which part of a bundle an action applies to.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::{ActionIx, ResourceIx};
 use crate::basics::task;
 
-/// The resource whose instances carry out an action of a bundle or clone: promotions, demotions and notifications of a
-/// bundle happen to what is inside, everything else to the containers.
+/// Returns the resource whose instances carry out an action of a bundle or clone.
+///
+/// For a bundle's promote, demote and notify actions, this is the inner clone. Otherwise it is
+/// `rsc` itself.
 pub(crate) fn acting(planned: &Planned, action: ActionIx, rsc: ResourceIx) -> ResourceIx {
     let inside = matches!(
         task::begun(planned.placed.book[action].task),

@@ -1,4 +1,4 @@
-//! The fifth phase: orderings become relations of actions, and their consequences are drawn.
+//! Phase 5: resolves orderings into edges between actions and propagates the action flags.
 
 use crate::actions::planned::Planned;
 use crate::basics::Few;
@@ -10,13 +10,13 @@ use crate::state::action::{Book, Ordering, Point, relation::*};
 use crate::state::cluster::{Cluster, Variant};
 use crate::state::flags_memo::Flags;
 
-/// Actions whose flags no longer change.
+/// The scheduler state after ordering, in which the action flags are final.
 #[derive(Debug)]
 pub(crate) struct Ordered {
     pub(crate) planned: Planned,
 }
 
-/// Resolves all orderings and propagates what follows from them.
+/// Resolves all orderings and propagates their effects on the action flags.
 pub(crate) fn relate(mut planned: Planned) -> Ordered {
     crate::order::migration_order::mirror(&mut planned);
     resolve(&mut planned);
@@ -24,7 +24,7 @@ pub(crate) fn relate(mut planned: Planned) -> Ordered {
         crate::order::blocking::block_dependents(&mut planned, action);
     }
     crate::order::probe_order::all(&mut planned);
-    // all there is to know of orderings is in the actions now
+    // The orderings are now stored as edges in the actions, so the list can be freed.
     planned.placed.book.orderings = Vec::new();
     crate::order::propagate::all(&mut planned);
     crate::order::invalid_order::disable(&mut planned);
@@ -50,8 +50,8 @@ fn resolve(planned: &mut Planned) {
     }
 }
 
-/// The actions on the first side of an ordering; where there is none, one that may not happen
-/// stands for it.
+/// Returns the actions on the first side of an ordering. If there are none, this may create an
+/// optional placeholder action without a node.
 fn firsts(cluster: &mut Cluster, book: &mut Book, ordering: &Ordering) -> Few<ActionIx> {
     let found = book.at(ordering.first);
     let Point::Task(rsc, task) = ordering.first else { return found };
@@ -68,7 +68,8 @@ fn firsts(cluster: &mut Cluster, book: &mut Book, ordering: &Ordering) -> Few<Ac
 }
 
 impl Planned {
-    /// The action that others wait for when they are ordered after a group's or clone's action.
+    /// Returns the pseudo-action that marks the completion of a collective resource's action, or
+    /// `action` itself if there is none.
     pub(crate) fn completion_of(&self, action: ActionIx) -> ActionIx {
         let book = &self.placed.book;
         let Some(rsc) = book[action].resource else { return action };
@@ -89,7 +90,8 @@ impl Planned {
         book.first_action(rsc, wanted, None).unwrap_or(action)
     }
 
-    /// An action's flags as its resource sees them: (optional, runnable, migratable).
+    /// Returns an action's effective flags. For a collective resource, they are derived from its
+    /// members' actions, which may also update the action.
     pub(crate) fn flags_of(
         &mut self,
         action: ActionIx,
@@ -138,7 +140,8 @@ impl Planned {
                     flags.optional = false;
                     self.placed.book[action].optional = false;
                 }
-                // a group can begin what not all of its members can end
+                // An unrunnable member blocks the group's completion action, but not its initial
+                // action.
                 if task != own_task && flags.runnable && !of_member.runnable {
                     flags.runnable = false;
                     self.placed.book[action].runnable = false;
@@ -150,7 +153,7 @@ impl Planned {
         flags
     }
 
-    /// Flags of a clone's or bundle's action, from those of its instances.
+    /// Computes the flags of a clone's or bundle's action from the actions of its instances.
     fn collective_flags(
         &mut self,
         action: ActionIx,
@@ -162,8 +165,8 @@ impl Planned {
         let own_task = task::subject(self.placed.book[action].key.task);
         let begun = task::begun(own_task);
         for &instance in instances {
-            // a pseudo-action of an instance that is a group has no node, and primitives know no
-            // points of completion
+            // The pseudo-actions of a group instance have no node, and primitive instances have no
+            // completion actions.
             let primitive = self.placed.cluster[instance].is_primitive();
             let (task, instance_node) = if primitive { (begun, node) } else { (own_task, None) };
             let Some(found) = self.placed.book.first_action(instance, task, instance_node) else {
@@ -178,7 +181,7 @@ impl Planned {
         flags
     }
 
-    /// Makes a clone's or bundle's action what its instances' make of it.
+    /// Updates a clone's or bundle's action with the flags computed from its instances.
     fn take_over(
         &mut self,
         action: ActionIx,

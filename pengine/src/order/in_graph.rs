@@ -1,11 +1,11 @@
-//! What belongs in the transition graph: which actions, and which of them wait for which.
+//! Decides which actions and which edges appear in the transition graph.
 
 use crate::basics::index::{ActionIx, NodeIx};
 use crate::basics::task;
 use crate::place::placing::Placed;
 use crate::state::action::relation::*;
 
-/// Tells whether an action belongs in the graph.
+/// Returns `true` if an action belongs in the graph.
 pub(crate) fn action(placed: &Placed, action: ActionIx) -> bool {
     let (cluster, known) = (&placed.cluster, &placed.book[action]);
     if !known.runnable || (known.optional && !known.always_in_graph) {
@@ -28,8 +28,8 @@ pub(crate) fn action(placed: &Placed, action: ActionIx) -> bool {
     cluster[node].online && !cluster[node].unclean
 }
 
-/// Tells whether an action waits in the graph for one that a relation puts before it; a relation
-/// that turns out not to be about both is dropped.
+/// Returns `true` if the action's input at index `at` belongs in the graph. Also disables a
+/// same-node ordering that turns out not to apply.
 pub(crate) fn input(placed: &mut Placed, action: ActionIx, at: usize) -> bool {
     let (cluster, book) = (&placed.cluster, &placed.book);
     let edge = book[action].before[at];
@@ -40,7 +40,7 @@ pub(crate) fn input(placed: &mut Placed, action: ActionIx, at: usize) -> bool {
     let harmless = FIRST_IMPLIES_THEN_GRAPHED | THEN_IMPLIES_FIRST_GRAPHED | ORDERED;
     let same_node = |a: Option<NodeIx>, b: Option<NodeIx>| a.is_some() && a == b;
     let mut drop_it = false;
-    // one that can't happen keeps others waiting only if they can't do without it
+    // An unrunnable input is omitted if the action can run without it.
     let spared =
         edge.flags & !harmless == 0 || edge.flags & (MIN_RUNNABLE | UNMIGRATABLE_THEN_BLOCKS) != 0;
     let moot = edge.flags == 0

@@ -1,5 +1,5 @@
-//! Orderings between interleaved clones: instance by instance, instead of all of one before any of
-//! the other.
+//! Applies orderings between interleaved clones per instance, instead of between the clones as a
+//! whole.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
@@ -8,14 +8,15 @@ use crate::order::propagate::{Changed, Filter, dispatch};
 use crate::state::action::relation::{FIRST_IMPLIES_THEN, UNRUNNABLE_FIRST_BLOCKS};
 use crate::state::cluster::Cluster;
 
-/// Tells whether an ordering of two clones' actions holds instance by instance.
+/// Returns `true` if the ordering between two collective resources' actions is interleaved.
 pub(crate) fn applies(planned: &Planned, first: ActionIx, then: ActionIx) -> bool {
     let (cluster, book) = (&planned.placed.cluster, &planned.placed.book);
     let (Some(a), Some(b)) = (book[first].resource, book[then].resource) else { return false };
     if a == b || !cluster[a].is_collective() || !cluster[b].is_collective() {
         return false;
     }
-    // the one that depends says whether it is interleaved: before a stop that is the first
+    // The dependent resource's `interleave` setting decides. If `then` is a stop or demote, the
+    // dependent is on the first side.
     let down = matches!(book[then].key.task, task::STOP | task::DEMOTE);
     let dependent = if down { a } else { b };
     crate::basics::values::truth(cluster[dependent].meta.get("interleave").map(String::as_str))
@@ -45,7 +46,8 @@ pub(crate) fn update(
     for then_instance in crate::place::bundle_place::instances(&planned.placed.cluster, then_rsc) {
         let scene = planned.placed.scene();
         let Some(first_instance) = scene.compatible(then_instance, first_rsc, None, current) else {
-            // without its partner it can't be anywhere; on the way down nothing waits for it
+            // An instance without a matching instance on its node cannot run. This does not matter
+            // when stopping or demoting.
             if !current && kind & (FIRST_IMPLIES_THEN | UNRUNNABLE_FIRST_BLOCKS) != 0 {
                 changed.then |= planned.placed.give_up(then_instance);
             }
@@ -73,8 +75,8 @@ pub(crate) fn update(
     changed
 }
 
-/// The part of an instance that completes a task. A bundle's replica is started when the resource inside is, and
-/// stopped when its container is.
+/// Returns the part of an instance that completes a task. A bundle replica counts as started when
+/// its inner resource has started, and as stopped when its container has stopped.
 fn completing(cluster: &Cluster, instance: ResourceIx, task: Task) -> ResourceIx {
     match task::begun(task) {
         task::START | task::PROMOTE | task::DEMOTE => inside(cluster, instance),
@@ -82,7 +84,8 @@ fn completing(cluster: &Cluster, instance: ResourceIx, task: Task) -> ResourceIx
     }
 }
 
-/// The part of an instance that begins a task: of a bundle's replica the container, unless it is about a role.
+/// Returns the part of an instance that begins a task. For a bundle replica, this is the inner
+/// resource for promote and demote, and the container otherwise.
 fn beginning(cluster: &Cluster, instance: ResourceIx, task: Task) -> ResourceIx {
     match task {
         task::PROMOTE | task::DEMOTE => inside(cluster, instance),
@@ -90,7 +93,8 @@ fn beginning(cluster: &Cluster, instance: ResourceIx, task: Task) -> ResourceIx 
     }
 }
 
-/// The resource inside a bundle's container; any other instance itself.
+/// Returns the resource inside a bundle's container, or `instance` itself if it is not such a
+/// container.
 fn inside(cluster: &Cluster, instance: ResourceIx) -> ResourceIx {
     let bundle = cluster.bundle_of(instance).and_then(|bundle| cluster.bundle(bundle));
     let replica =
@@ -98,7 +102,8 @@ fn inside(cluster: &Cluster, instance: ResourceIx) -> ResourceIx {
     replica.and_then(|replica| replica.child).unwrap_or(instance)
 }
 
-/// What a clone's task is for an instance: primitives know no points of completion.
+/// Maps a clone's task to an instance's task. Primitives have no completion actions, so `running`
+/// becomes `start`, for example.
 pub(crate) fn of_instance(cluster: &Cluster, instance: ResourceIx, task: Task) -> Task {
     if cluster[instance].is_primitive() { task::begun(task) } else { task }
 }
@@ -134,7 +139,7 @@ mod tests {
         let document = cib::parse(&text).unwrap();
         let record = crate::state::decision::Record::new(false);
         let ordered = crate::decide(&document, WallTime(0), &crate::Options::default(), record);
-        // `web` can run on birch only: on alder there is no `disk`
+        // `web` can run only on birch, because `disk` does not run on alder.
         let placed = &ordered.planned.placed;
         let counts: Vec<i64> =
             placed.cluster.node_order.iter().map(|node| placed.counts[node.position()]).collect();

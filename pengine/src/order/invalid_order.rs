@@ -1,4 +1,4 @@
-//! Relations that can't be kept are dropped once all consequences are drawn.
+//! Disables orderings that cannot be satisfied, after all flags have been propagated.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::ActionIx;
@@ -8,7 +8,7 @@ use crate::order::in_graph;
 use crate::place::placing::Placed;
 use crate::state::action::relation::IF_ON_SAME_NODE_OR_TARGET;
 
-/// Drops relations that can't be kept.
+/// Disables all orderings that cannot be satisfied.
 pub(crate) fn disable(planned: &mut Planned) {
     let placed = &mut planned.placed;
     for action in crate::state::action::newest_first(&placed.book) {
@@ -20,8 +20,9 @@ pub(crate) fn disable(planned: &mut Planned) {
     }
 }
 
-/// An ordering somebody configured between what runs on a guest and what runs the guest: the
-/// guest's own orderings say what goes first, and another one would contradict them.
+/// Returns `true`, and logs a warning, if an edge orders an action on a guest node before an action
+/// of that guest's container. Such a configured ordering would contradict the guest's implicit
+/// orderings.
 fn between_guest_and_host(placed: &mut Placed, action: ActionIx, at: usize) -> bool {
     let Placed { cluster, book, .. } = placed;
     let edge = book[action].before[at];
@@ -45,7 +46,8 @@ fn between_guest_and_host(placed: &mut Placed, action: ActionIx, at: usize) -> b
     true
 }
 
-/// Two resources that swap their nodes by migration would each wait for the other to make room.
+/// Returns `true` if an edge is part of a utilization cycle, as when two migrating resources swap
+/// nodes and each waits for the other to free capacity.
 fn swaps_places(placed: &mut Placed, action: ActionIx, at: usize) -> bool {
     let edge = placed.book[action].before[at];
     edge.flags == IF_ON_SAME_NODE_OR_TARGET
@@ -54,7 +56,7 @@ fn swaps_places(placed: &mut Placed, action: ActionIx, at: usize) -> bool {
         && leads_back(placed, action, action, at, &mut Vec::new())
 }
 
-/// Tells whether what has to happen before an action waits, over a relation, for `start`.
+/// Returns `true` if the action's input at index `at` is `start` or transitively waits for `start`.
 fn leads_back(
     placed: &mut Placed,
     start: ActionIx,

@@ -1,4 +1,4 @@
-//! What is ordered with a resource's start or stop is ordered with its migration, too.
+//! Extends orderings of starts and stops to the corresponding live migration actions.
 
 use crate::actions::planned::Planned;
 use crate::basics::task::{self, Task};
@@ -7,7 +7,7 @@ use crate::state::action::{
     relation::{IF_FIRST_UNMIGRATABLE, ORDERED},
 };
 
-/// Adds to each ordering between two resources what it means when they migrate.
+/// Adds the equivalent migration orderings for each ordering between two resources.
 pub(crate) fn mirror(planned: &mut Planned) {
     if !planned.placed.cluster.resources.iter().any(|rsc| rsc.allow_migrate) {
         return;
@@ -31,7 +31,8 @@ fn equivalents(planned: &Planned, ordering: &Ordering, out: &mut Vec<Ordering>) 
     if !cluster[then].allow_migrate {
         return;
     }
-    // (what requires or blocks what follows from the starts and stops themselves)
+    // These orderings only sequence actions. The original start and stop orderings determine what
+    // is required or blocked.
     let only_if_unmigratable =
         if cluster[first].allow_migrate { ORDERED | IF_FIRST_UNMIGRATABLE } else { ORDERED };
     let mut add = |first_task: Task, then_task: Task, flags: u32| {
@@ -41,7 +42,7 @@ fn equivalents(planned: &Planned, ordering: &Ordering, out: &mut Vec<Ordering>) 
             flags,
         });
     };
-    // a partial migration has only its second half to wait with
+    // In a partial migration only `migrate_from` remains, so it must be ordered as well.
     let partial = cluster[then].migration_target.is_some();
     match (book.task_at(ordering.first), book.task_at(ordering.then)) {
         (task::START, task::START) => {

@@ -1,4 +1,4 @@
-//! Phase 5: turns orderings into relations of actions, and draws the consequences.
+//! Phase 5: resolves orderings into edges between actions and propagates their effects.
 
 pub(crate) mod blocking;
 pub(crate) mod bundle_order;

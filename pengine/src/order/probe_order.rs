@@ -1,4 +1,4 @@
-//! Probes go before starts, restarts and stops that depend on what they find.
+//! Orders probes before the starts, restarts and stops that depend on their results.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
@@ -10,19 +10,20 @@ use crate::basics::task::Key;
 use crate::state::action::{Action, relation::*};
 use crate::state::cluster::Variant;
 
-/// Adds all orderings of probes.
+/// Adds all probe orderings.
 pub(crate) fn all(planned: &mut Planned) {
     before_instances(planned);
     let ends =
         |action: &Action| matches!(action.key.task, task::STOP | task::DEMOTE) && !action.pseudo;
-    // where nothing runs yet there is nothing to restart
+    // If there is no stop or demote action, there are no restarts to order.
     if planned.placed.book.actions.iter().any(ends) {
         all_before_restarts(planned);
     }
     before_stops(planned);
 }
 
-/// Orders probes that can't happen before the starts of instances: a further one may be active there.
+/// Blocks the starts of inactive clone instances on unrunnable probes, because an instance may
+/// already be active on the unprobed node.
 fn before_instances(planned: &mut Planned) {
     let Planned { placed, .. } = planned;
     let (cluster, book) = (&placed.cluster, &mut placed.book);
@@ -30,7 +31,7 @@ fn before_instances(planned: &mut Planned) {
         let parts = cluster.family(clone);
         let probes =
             parts.iter().flat_map(|part| book.matching(*part, Key::once(task::MONITOR), None));
-        // (one that keeps the whole clone waiting needs no more)
+        // Skip probes that already block the start of the whole clone.
         let lets_start = |probe: &ActionIx| {
             book[*probe].after.iter().any(|edge| {
                 let then = &book[edge.other];
@@ -44,7 +45,7 @@ fn before_instances(planned: &mut Planned) {
         if silent.is_empty() {
             continue;
         }
-        // what is active already may go on and be recovered
+        // Instances that are already active may keep running and be recovered.
         let inactive = |instance: &&ResourceIx| cluster[**instance].running_on.is_empty();
         for instance in cluster[clone].children.iter().filter(inactive) {
             for start in book.matching(*instance, Key::once(task::START), None) {
@@ -64,10 +65,11 @@ fn all_before_restarts(planned: &mut Planned) {
             if !planned.placed.cluster[part].is_primitive() {
                 continue;
             }
-            // a resource is looked for on many nodes, and much the same follows each of these probes
+            // Cache the results, because a resource's probes on different nodes mostly have the
+            // same successors.
             let mut known: BTreeMap<ActionIx, Vec<ActionIx>> = BTreeMap::new();
             for probe in planned.placed.book.matching(part, Key::once(task::MONITOR), None) {
-                // (not what is put after it on the way)
+                // Edges added during this loop are deliberately not visited.
                 for at in 0..planned.placed.book[probe].after.len() {
                     let then = planned.placed.book[probe].after[at].other;
                     let ends = known.entry(then).or_insert_with(|| {
@@ -83,8 +85,8 @@ fn all_before_restarts(planned: &mut Planned) {
     }
 }
 
-/// Finds the stops and demotions of everything whose start or promotion follows an action in a chain. Orderings of
-/// probes before them do not lengthen any chain.
+/// Returns the stop and demote actions of all resources whose start or promote transitively follows
+/// `then`. Ordering probes before these actions does not change the result.
 fn ends_of_restarts(
     planned: &Planned,
     probed: ResourceIx,
@@ -145,7 +147,8 @@ fn ends_of_restarts(
     ends
 }
 
-/// What is ordered after a resource's stop comes after the resource's probes, too.
+/// For each ordering that follows a resource's stop, adds the same ordering after the resource's
+/// probes.
 fn before_stops(planned: &mut Planned) {
     let book = &mut planned.placed.book;
     let cluster = &planned.placed.cluster;
@@ -154,7 +157,8 @@ fn before_stops(planned: &mut Planned) {
         let Some(first) = book.resource_at(ordering.first) else { continue };
         let then = book.resource_at(ordering.then);
         let is_shutdown = book.task_at(ordering.then) == task::SHUTDOWN;
-        // (the point that waits for some of a clone's instances is nobody's)
+        // The pseudo-action that waits for a minimum number of clone instances has no resource, but
+        // must not be skipped.
         if then.is_none() && !is_shutdown && ordering.flags & MIN_RUNNABLE == 0 {
             continue;
         }
@@ -181,7 +185,7 @@ fn before_stops(planned: &mut Planned) {
         let thens = book.at(ordering.then);
         for probe in probes {
             for then in &thens {
-                // a node that shuts down waits for its own probes only
+                // A node shutdown waits only for the probes on that node.
                 if !is_shutdown || book[*then].node == book[probe].node {
                     book.order_actions(probe, *then, flags);
                 }

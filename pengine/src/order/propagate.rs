@@ -1,4 +1,4 @@
-//! Consequences: what one action requires, forbids or brings along of others.
+//! Propagates action flags, such as optional and runnable, along ordering edges.
 
 use crate::actions::planned::Planned;
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
@@ -8,7 +8,7 @@ use crate::state::action::{Edge, relation::*};
 use crate::state::cluster::Variant;
 use crate::state::flags_memo::Flags;
 
-/// Which side of a relation has changed.
+/// The sides of an ordering whose flags have changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Changed {
     pub(crate) first: bool,
@@ -22,33 +22,34 @@ impl Changed {
     }
 }
 
-/// Which flags a relation may act upon.
+/// The action flags that an ordering is allowed to change.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Filter {
     optional: bool,
     runnable: bool,
 }
 
-/// How deep consequences of consequences are followed at once; a level takes some kilobytes of stack
-/// and a thread may have two megabytes. What lies deeper is looked at when all above it is done.
+/// The maximum recursion depth of propagation. Each level uses a few kilobytes of a stack that may
+/// be only 2 MB. Deeper updates are queued until the recursion has unwound.
 const DEPTH_MAX: usize = 100;
 
-/// Updates that may follow from one, for each action of the plan. Whenever that was not enough, what
-/// comes later gets a quarter of it: a plan must not take minutes because some relations go round.
+/// The budget for one propagation, in updates per action of the plan. Each time the budget is
+/// exhausted, later propagations get a quarter as much, so that ordering cycles cannot make a plan
+/// take minutes.
 const UPDATES_MAX: usize = 200;
 
-/// And how many it gets at least.
+/// The minimum total budget for one propagation, in updates.
 const UPDATES_MIN: usize = 100;
 
-/// Draws the consequences for all actions, the newest first.
+/// Propagates flags for all actions, starting with the most recently created.
 pub(crate) fn all(planned: &mut Planned) {
     for action in crate::state::action::newest_first(&planned.placed.book) {
         update(planned, action);
     }
 }
 
-/// Draws the consequences for one action and, whenever that changes another, for those around that
-/// one before going on: reasons depend on what comes first.
+/// Updates an action's flags and propagates any change depth-first. The order matters, because it
+/// determines the reason that is recorded for an action.
 pub(crate) fn update(planned: &mut Planned, action: ActionIx) {
     let is_first = planned.propagation.depth == 0;
     if is_first {
@@ -79,7 +80,7 @@ pub(crate) fn update(planned: &mut Planned, action: ActionIx) {
     }
 }
 
-/// Draws the consequences for all that comes after an action, the newest relation first.
+/// Updates all actions ordered after `action`, starting with the most recently added edge.
 fn update_after(planned: &mut Planned, action: ActionIx) {
     for at in (0..planned.placed.book[action].after.len()).rev() {
         update(planned, planned.placed.book[action].after[at].other);
@@ -96,7 +97,7 @@ fn effective_node(planned: &Planned, action: ActionIx) -> Option<NodeIx> {
     }
 }
 
-/// Evaluates everything before an action, the newest relation first.
+/// Applies all orderings that lead to `then`, starting with the most recently added edge.
 fn update_one(planned: &mut Planned, then: ActionIx) {
     let mut changed = false;
     let was_runnable = planned.placed.book[then].runnable;
@@ -107,7 +108,7 @@ fn update_one(planned: &mut Planned, then: ActionIx) {
         action.required_before = action.required_before.max(1);
         action.runnable = false;
     }
-    // relations that come up meanwhile are for the next time
+    // Edges added during this loop are handled by the next update.
     for at in (0..planned.placed.book[then].before.len()).rev() {
         let edge = planned.placed.book[then].before[at];
         let one = update_edge(planned, then, at, edge);
@@ -241,7 +242,7 @@ fn apply(
     }
     if has(THEN_IMPLIES_FIRST) {
         if let Some(rsc) = first_rsc {
-            // of a clone only what is on the first one's node counts
+            // For a clone, only the instances on the first action's node are considered.
             run(planned, rsc, first_flags, optional, THEN_IMPLIES_FIRST);
         } else if !first_flags.optional && planned.placed.book[first].runnable {
             planned.placed.book[first].runnable = false;
@@ -332,7 +333,7 @@ fn apply(
     changed
 }
 
-/// Updates two ordered actions the way the resource's kind wants it.
+/// Applies an ordering to two actions according to the kind of `rsc`.
 #[allow(clippy::too_many_arguments, reason = "one relation has that many sides")]
 pub(crate) fn dispatch(
     planned: &mut Planned,
@@ -380,7 +381,7 @@ fn instances(
     }
     let Some(rsc) = planned.placed.book[then].resource else { return Changed::default() };
     let mut changed = pair(planned, first, then, flags, filter, kind);
-    // each instance's own action follows the clone's
+    // Apply the ordering to each instance's action as well.
     let task = planned.placed.book[then].task;
     for instance in crate::place::bundle_place::instances(&planned.placed.cluster, rsc) {
         let Some(action) = planned.placed.book.first_action(instance, task, node) else {
@@ -398,7 +399,8 @@ fn instances(
     changed
 }
 
-/// Says why an action changed, unless its own resource's other action did it.
+/// Records that `action` changed because of the action `of`, unless both belong to the same
+/// resource.
 fn because(planned: &mut Planned, action: ActionIx, what: &str, of: ActionIx) {
     let book = &planned.placed.book;
     if book[action].resource.is_some() && book[action].resource == book[of].resource {
@@ -429,7 +431,7 @@ fn unmigrate(planned: &mut Planned, action: ActionIx, of: ActionIx) {
     }
 }
 
-/// Updates two actions of which each stands for itself.
+/// Applies an ordering to two actions, without descending into members or instances.
 fn pair(
     planned: &mut Planned,
     first: ActionIx,
@@ -446,8 +448,8 @@ fn pair(
     let book = &planned.placed.book;
     if has(THEN_IMPLIES_FIRST) && !book[then].optional {
         let unmigratable = flags.migratable && !book[then].migratable;
-        // a single action's own flags are those seen from outside: this is for collectives, of
-        // which a part may be required already
+        // This applies only to collective resources, whose effective `flags` can be required while
+        // the action itself is still optional.
         if filter.optional && !flags.optional {
             require(planned, first, then);
         }
@@ -505,7 +507,8 @@ fn pair(
     };
     let rsc = planned.placed.book[then].resource;
     if changed.then && rsc.is_some_and(|rsc| planned.placed.cluster[rsc].parent.is_some()) {
-        // the stop and start of a cloned group's member must agree before the next member is seen
+        // In a cloned group, a member's stop and start must be consistent before the next member is
+        // processed.
         update(planned, then);
     }
     changed
@@ -519,7 +522,7 @@ fn asymmetric(planned: &mut Planned, first: ActionIx, then: ActionIx) {
     }
     if book[then].optional {
         let role = cluster.role_of(rsc, true);
-        // (that a whole bundle is stopped is not known here, as in Pacemaker)
+        // As in Pacemaker, this shortcut does not apply to a stopped bundle.
         if role == Role::Stopped && book[then].task == task::STOP && !cluster[rsc].is_bundle() {
             return;
         }
@@ -534,11 +537,12 @@ fn asymmetric(planned: &mut Planned, first: ActionIx, then: ActionIx) {
     forbid(planned, then, first);
 }
 
-/// A stop between two starts: required when the start is, or when it can't happen.
+/// Applies a restart ordering. The stop `first` becomes required if `then` is required, or if
+/// `then` is the same resource's start and is unrunnable.
 fn intermediate_stop(planned: &mut Planned, first: ActionIx, then: ActionIx, filter: Filter) {
     let book = &planned.placed.book;
     let managed = book[then].resource.is_some_and(|rsc| planned.placed.cluster[rsc].managed);
-    // a member that can't be stopped leaves the others alone
+    // An unrunnable action of one group member does not force other members to stop.
     let same = book[first].resource == book[then].resource;
     let shutdown = filter.runnable && !book[then].runnable && managed && same;
     let recover = filter.optional && !book[then].optional;

@@ -1,4 +1,4 @@
-//! The third phase: a node for every resource.
+//! Phase 3: assigns each resource to a node.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::state::decision::{Decided, Listed, Record, Shown};
 use crate::state::ledger::Table;
 use crate::state::scene::Home;
 
-/// Assigns every resource, and records what was decided on which scores.
+/// Assigns every resource and records the scores behind each decision.
 pub(crate) fn place(constrained: Constrained, record: Record) -> Placed {
     let Constrained { cluster, book, scores, rules } = constrained;
     let home = Home { node: None, provisional: true, assigning: false, merging: false };
@@ -35,7 +35,8 @@ pub(crate) fn place(constrained: Constrained, record: Record) -> Placed {
         placing.sort_by_placement();
     }
     placing.note_capacity("Original");
-    // connections first, with what they need: what runs on their nodes depends on where they are
+    // Assign remote connections first, because their assignment determines which remote nodes are
+    // available.
     for remotes in [true, false] {
         for rsc in placing.cluster.top.clone() {
             let one = &placing.cluster[rsc];
@@ -62,7 +63,8 @@ pub(crate) fn place(constrained: Constrained, record: Record) -> Placed {
 }
 
 impl Placing {
-    /// Lists the scores of a resource, and of what is in it, under the name of a step.
+    /// Records the node scores of a resource and its descendants in the scores listing, labelled
+    /// with `step`.
     pub(crate) fn show(&mut self, rsc: ResourceIx, step: &'static str) {
         if self.cluster[rsc].removed || !self.record.wanted() {
             return;
@@ -76,7 +78,7 @@ impl Placing {
         }
     }
 
-    /// Assigns a resource, and what it depends on before it.
+    /// Assigns a resource to a node, after assigning the resources that it depends on.
     pub(crate) fn assign(
         &mut self,
         rsc: ResourceIx,
@@ -146,7 +148,7 @@ impl Placing {
         self.homes[rsc.position()].assigning = true;
         let this_with = self.this_with(rsc);
         let with_this = self.with_this(rsc);
-        // mandatory ones first, to satisfy as many as possible
+        // Apply mandatory colocations first, so that as many as possible are satisfied.
         for mandatory in [true, false] {
             for &colocation in &this_with {
                 if self.rules[colocation].mandatory() == mandatory {
@@ -188,7 +190,7 @@ impl Placing {
         self.home(rsc).node
     }
 
-    /// A remote node's connection has a place: the node may become available.
+    /// Updates a remote node's availability after its connection resource has been assigned.
     fn connection_assigned(&mut self, rsc: ResourceIx) {
         let id = self.cluster[rsc].id.clone();
         let Some(node) = self.cluster.find_node(Some(&id), Some(&id)) else { return };
@@ -197,7 +199,7 @@ impl Placing {
         if self.home(rsc).node.is_some() && next != Role::Stopped {
             self.cluster[node].online = true;
             if self.cluster[node].unseen {
-                // the connection can be made again: no need to fence
+                // The connection can be re-established, so the node need not be fenced.
                 self.cluster[node].unclean = false;
             }
         } else {
@@ -205,7 +207,7 @@ impl Placing {
         }
     }
 
-    /// Sorts nodes for a resource, the best first.
+    /// Returns a resource's allowed nodes, best first.
     pub(crate) fn sorted_nodes(&self, rsc: ResourceIx, active: Option<NodeIx>) -> Vec<NodeIx> {
         self.scene().sorted_nodes(rsc, active)
     }
@@ -259,7 +261,7 @@ impl Placing {
         self.assign_to(rsc, chosen, false, stop_if_fail);
     }
 
-    /// What spoke for the chosen node where another one had the same score.
+    /// Returns the tie-breaker that selected `chosen` over `other`, which has the same score.
     fn decided_by(
         &self,
         chosen: NodeIx,
@@ -289,7 +291,8 @@ impl Placing {
         }
     }
 
-    /// Puts a resource (and what is in it) on a node, or on none.
+    /// Assigns a resource and its descendants to `node`, or to no node. Returns `true` if an
+    /// assignment changed.
     pub(crate) fn assign_to(
         &mut self,
         rsc: ResourceIx,
@@ -308,7 +311,8 @@ impl Placing {
         let mut node = node;
         if let (false, Some(wanted)) = (force, node) {
             let score = self.scores.get(rsc, wanted);
-            // a guest is taken for up: if it is not, the graph tells
+            // Assume that a guest node is up. If it cannot start, its actions become unrunnable
+            // later.
             let usable = self.cluster.is_guest(wanted) || self.available(wanted, None, false);
             if !usable || score < Score::ZERO {
                 if stop_if_fail {
@@ -321,8 +325,9 @@ impl Placing {
         self.unassign(rsc);
         self.homes[rsc.position()].provisional = false;
         let Some(node) = node else {
-            // (the members of a cloned group are asked once: what was planned for them before stays planned
-            // if that was an attempt to keep the instance where it is)
+            // Without `stop_if_fail`, this is only an attempt to keep a clone instance in place, so
+            // existing actions stay unchanged. Members of a cloned group are not tried a second
+            // time.
             if stop_if_fail {
                 self.cluster[rsc].next_role = Role::Stopped;
                 self.book.stop_for_good(rsc);
@@ -336,7 +341,7 @@ impl Placing {
         changed
     }
 
-    /// Takes a resource off its node again.
+    /// Undoes the assignment of a resource and its descendants.
     pub(crate) fn unassign(&mut self, rsc: ResourceIx) {
         for part in self.cluster.family(rsc) {
             let home = &mut self.homes[part.position()];
@@ -349,7 +354,7 @@ impl Placing {
         }
     }
 
-    /// The assigned node if there is exactly one.
+    /// Returns the assigned node if there is exactly one.
     pub(crate) fn assigned_node(&self, rsc: ResourceIx) -> Option<NodeIx> {
         self.scene().assigned_node(rsc)
     }
@@ -416,7 +421,7 @@ impl Placing {
         self.cluster.top = top;
     }
 
-    /// The colocation itself.
+    /// Returns a shared handle to a colocation.
     pub(crate) fn colocation(&self, index: ColocationIx) -> Arc<Colocation> {
         Arc::clone(&self.rules.colocations[index.position()])
     }

@@ -1,4 +1,5 @@
-//! Assignment of bundles: containers like instances, the rest follows.
+//! Assigns bundles. Containers are assigned like clone instances, and the other parts follow their
+//! container.
 
 use model::Score;
 
@@ -11,8 +12,8 @@ use crate::state::cluster::Cluster;
 use crate::state::ledger::Cause;
 
 impl Placing {
-    /// Assigns a bundle. It is done again for each that asks, since what is colocated with a
-    /// container may have become known meanwhile; parts that have their node keep it.
+    /// Assigns a bundle. This runs again on every call, because more colocated resources may have
+    /// been assigned in the meantime. Parts that are already assigned keep their node.
     pub(crate) fn assign_bundle(
         &mut self,
         rsc: ResourceIx,
@@ -20,7 +21,8 @@ impl Placing {
         stop_if_fail: bool,
     ) -> Option<NodeIx> {
         if self.home(rsc).assigning {
-            // it asks for itself, by way of others: an instance must not overtake the one that asked
+            // This is a recursive call through a colocation cycle. Return, so that no other
+            // instance is assigned before the one in progress.
             return None;
         }
         let bundle = self.cluster.bundle(rsc).cloned()?;
@@ -59,8 +61,8 @@ impl Placing {
         None
     }
 
-    /// A connection through a remote node must be made where that node's own connection is: its
-    /// executor talks to one cluster node at a time.
+    /// If a container runs on a remote node, colocates the replica's connection with that node's
+    /// connection. A remote executor talks to only one cluster node at a time.
     fn follow_nested_host(&mut self, remote: ResourceIx, container: ResourceIx) {
         let host = self.home(container).node;
         let Some(connection) = host.and_then(|host| self.cluster[host].connection) else { return };
@@ -77,7 +79,8 @@ impl Placing {
         });
     }
 
-    /// Assigns an instance to the node inside its container, unless it failed there too often.
+    /// Assigns an instance to its replica's bundle node, unless it has reached its failure
+    /// threshold there.
     fn assign_inside(&mut self, child: ResourceIx, own: NodeIx, stop_if_fail: bool) {
         let failed =
             crate::read::fail_count::threshold_reached(&mut self.cluster, child, own).is_some();
@@ -99,8 +102,9 @@ impl Placing {
         self.homes[clone.position()].assigning = was;
     }
 
-    /// Tells whether a bundle's colocations are about one of its parts: always for containers; for what is
-    /// inside a promotable one once roles are given.
+    /// Returns `true` if the colocations of the bundle `rsc` apply to its part `origin`. They
+    /// always apply to containers. They apply to a promotable inner clone once roles are being
+    /// chosen.
     pub(crate) fn bundle_colocations_concern(&self, rsc: ResourceIx, origin: ResourceIx) -> bool {
         if origin == rsc || self.cluster.is_bundle_container(origin) {
             return true;
@@ -114,13 +118,14 @@ impl Placing {
         if origin == child {
             self.promotion.begun(child)
         } else {
-            // an instance that has its node asks because of its role
+            // For an instance that is already assigned, colocations are only consulted to choose
+            // its role.
             !self.home(origin).provisional
         }
     }
 
-    /// The container of a bundle on the host where another bundle's or clone's instance is or,
-    /// while that has no host, on the best node that has a container.
+    /// Returns the bundle's container that is on the same host as `instance`. If `instance` is
+    /// unassigned, uses its best node that has such a container.
     fn container_beside(&self, instance: ResourceIx, bundle: ResourceIx) -> Option<ResourceIx> {
         let host = |node: NodeIx| match self.cluster.guest_container(node) {
             Some(container) if self.cluster.is_bundle_node(node) => self.home(container).node,
@@ -140,8 +145,8 @@ impl Placing {
         }
     }
 
-    /// Tells whether a colocation sees a resource at the host of its node: nothing else can run on
-    /// the node inside a bundle's container, so what is bundled stands for its container.
+    /// Returns `true` if colocations should use the host of `node` for `rsc`. This is the case for
+    /// a bundled resource, because nothing else can run on its bundle node.
     pub(crate) fn seen_at_host(&self, rsc: ResourceIx, node: NodeIx) -> bool {
         self.cluster.is_bundle_node(node)
             && self
@@ -151,7 +156,7 @@ impl Placing {
                 .is_some_and(|child| self.cluster.uppermost(rsc, false) == child)
     }
 
-    /// Lets a colocation with a bundle bear on the dependent's scores.
+    /// Applies a colocation with a bundle to the dependent's node scores.
     pub(crate) fn apply_bundle_score(
         &mut self,
         dependent: ResourceIx,
@@ -162,7 +167,7 @@ impl Placing {
             return;
         }
         if self.cluster[colocation.dependent].is_collective() {
-            // one of its instances asks: it goes where one of the containers is
+            // The dependent is an instance of a clone or bundle, so pair it with one container.
             match self.container_beside(dependent, primary) {
                 Some(container) => self.apply_score(dependent, container, colocation, true),
                 None if colocation.score.is_infinite() => {
@@ -195,12 +200,12 @@ impl Placing {
     }
 }
 
-/// The instances of a clone, or the containers of a bundle.
+/// Returns the instances of a clone, or the containers of a bundle.
 pub(crate) fn instances(cluster: &Cluster, rsc: ResourceIx) -> Vec<ResourceIx> {
     cluster.bundle(rsc).map_or_else(|| cluster[rsc].children.clone(), |b| b.containers())
 }
 
-/// Everything a bundle consists of, in the order in which it is planned and shown.
+/// Returns all parts of a bundle, in the order in which they are scheduled and displayed.
 pub(crate) fn parts(cluster: &Cluster, rsc: ResourceIx) -> Vec<ResourceIx> {
     let Some(bundle) = cluster.bundle(rsc) else { return Vec::new() };
     let shells = bundle.replicas.iter().flat_map(|replica| replica.shell());

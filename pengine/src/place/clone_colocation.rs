@@ -1,4 +1,4 @@
-//! Colocation with clones: the dependent goes where an instance is.
+//! Applies colocations whose primary is a clone.
 
 use model::Score;
 
@@ -10,7 +10,7 @@ use crate::place::placing::Placing;
 use crate::state::ledger::{Cause, Table};
 
 impl Placing {
-    /// Lets a colocation with a clone bear on the dependent's scores.
+    /// Applies a colocation with a clone to the dependent's node scores.
     pub(crate) fn apply_clone_score(
         &mut self,
         dependent: ResourceIx,
@@ -33,7 +33,8 @@ impl Placing {
             match self.scene().compatible(dependent, primary, None, false) {
                 Some(instance) => self.apply_score(dependent, instance, colocation, true),
                 None if colocation.score.is_infinite() => {
-                    // without its partner it can't be anywhere
+                    // Without a matching instance of the primary, the dependent cannot run
+                    // anywhere.
                     self.assign_to(dependent, None, true, true);
                 }
                 None => {}
@@ -53,7 +54,7 @@ impl Placing {
         }
     }
 
-    /// Tells whether each instance of the dependent goes with one of the primary.
+    /// Returns `true` if each instance of the dependent is paired with one instance of the primary.
     fn interleaves(&self, colocation: &Colocation) -> bool {
         let dependent = &self.cluster[colocation.dependent];
         let per_node = |rsc: ResourceIx| self.cluster.instances_per_node(rsc);
@@ -62,8 +63,8 @@ impl Placing {
             && per_node(colocation.dependent) == per_node(colocation.primary)
     }
 
-    /// Keeps a resource to some nodes, each of which adds its score there. The node itself counts here,
-    /// whatever attribute the colocation names.
+    /// Bans a resource from all nodes except those in `places`, and adds the given score on each of
+    /// those. The colocation's `node-attribute` is ignored.
     pub(crate) fn keep_to(
         &mut self,
         rsc: ResourceIx,
@@ -81,8 +82,8 @@ impl Placing {
         }
     }
 
-    /// Adds to a table what colocations say about the nodes: those of an instance and those of its clone
-    /// or bundle. For a container its address counts, too.
+    /// Adds to `table` the node scores of all resources that are colocated with an instance or with
+    /// its clone or bundle. For a container, this includes its IP address.
     pub(crate) fn add_colocations_of_instance(
         &mut self,
         rsc: ResourceIx,

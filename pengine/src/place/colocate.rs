@@ -1,4 +1,4 @@
-//! Colocations at work: who follows whom, and whose preferences count for whom.
+//! Collects a resource's colocations and applies them to node scores and promotion priorities.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::place::placing::Placing;
 use crate::state::cluster::Variant;
 use crate::state::ledger::Cause;
 
-/// What a colocation bears on once the primary has its place.
+/// The aspect of the dependent resource that a colocation affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Affects {
     Nothing,
@@ -19,7 +19,8 @@ pub(crate) enum Affects {
     Role,
 }
 
-/// Clones sort after groups, groups after primitives.
+/// Returns the sort rank of a resource kind: primitive, group, clone and bundle, in ascending
+/// order.
 fn rank(variant: &Variant) -> u8 {
     match variant {
         Variant::Primitive => 1,
@@ -48,7 +49,8 @@ impl Placing {
             .then_with(|| x.id.cmp(&y.id))
     }
 
-    /// A bundle's connection must not move a healthy container.
+    /// Returns `true` if the dependent's preferences may affect the placement of `rsc`, which
+    /// defaults to the primary. A bundle's connection never moves a healthy container.
     pub(crate) fn has_influence(&self, colocation: &Colocation, rsc: Option<ResourceIx>) -> bool {
         let rsc = rsc.unwrap_or(colocation.primary);
         let dependent = &self.cluster[colocation.dependent];
@@ -63,8 +65,8 @@ impl Placing {
         colocation.influence || self.cluster[rsc].running_on.is_empty()
     }
 
-    /// Removes repetitions and sorts by the importance of the primaries or of the dependents. Among equals, the
-    /// colocation that was gathered last comes first.
+    /// Removes duplicates and sorts colocations by the priority of their primaries (if
+    /// `of_primary`) or dependents. On a tie, the colocation collected last comes first.
     fn by_importance(&self, mut list: Vec<ColocationIx>, of_primary: bool) -> Vec<ColocationIx> {
         if list.len() > 1 {
             let mut seen = BTreeSet::new();
@@ -75,7 +77,7 @@ impl Placing {
         list
     }
 
-    /// All colocations in which a resource follows others, the most important first.
+    /// Returns all colocations in which a resource is the dependent, highest priority first.
     pub(crate) fn this_with(&self, rsc: ResourceIx) -> Vec<ColocationIx> {
         let mut list = Vec::new();
         self.gather_this_with(rsc, rsc, &mut list);
@@ -93,8 +95,8 @@ impl Placing {
                         self.gather_this_with(parent, origin, list);
                     }
                 } else {
-                    // what ties it to its own group's members is their affair. Of several colocations
-                    // with one resource the first counts first, unlike among its own ones
+                    // For another member of the group, only explicit colocations count. Reverse
+                    // them so that, after sorting, the first one configured wins a tie.
                     list.extend(
                         own.iter().rev().filter(|colocation| self.rules[**colocation].explicit()),
                     );
@@ -104,7 +106,9 @@ impl Placing {
                 let members = &self.cluster[rsc].children;
                 let Some(&first) = members.first() else { return };
                 if origin != rsc && origin != first {
-                    // others follow the first member, unless one between them is left alone
+                    // Later members get the group's colocations through the first member. An
+                    // unmanaged member breaks that chain, so mandatory colocations are then added
+                    // directly.
                     let before = members.iter().take_while(|member| **member != origin);
                     if before.into_iter().any(|member| !self.cluster[*member].managed) {
                         list.extend(
@@ -136,7 +140,7 @@ impl Placing {
         }
     }
 
-    /// All colocations in which others follow a resource, the most important first.
+    /// Returns all colocations in which a resource is the primary, highest priority first.
     pub(crate) fn with_this(&self, rsc: ResourceIx) -> Vec<ColocationIx> {
         let mut list = Vec::new();
         self.gather_with_this(rsc, rsc, &mut list);
@@ -154,8 +158,8 @@ impl Placing {
                         self.gather_with_this(parent, origin, list);
                     }
                 } else {
-                    // what ties it to its own group's members is their affair. Of several colocations
-                    // with one resource the first counts first, unlike among its own ones
+                    // For another member of the group, only explicit colocations count. Reverse
+                    // them so that, after sorting, the first one configured wins a tie.
                     list.extend(
                         own.iter().rev().filter(|colocation| self.rules[**colocation].explicit()),
                     );
@@ -191,7 +195,8 @@ impl Placing {
         }
     }
 
-    /// Applies "this with other": the other is assigned first.
+    /// Applies a colocation in which `rsc` is the dependent, assigning the primary first if
+    /// necessary.
     pub(crate) fn apply_this_with(&mut self, index: ColocationIx, rsc: ResourceIx) {
         let colocation = self.colocation(index);
         let other = colocation.primary;
@@ -209,7 +214,7 @@ impl Placing {
         }
     }
 
-    /// Lets a colocation's score bear on the dependent.
+    /// Applies a colocation's score to the dependent's node scores or promotion priority.
     pub(crate) fn apply_score(
         &mut self,
         dependent: ResourceIx,
@@ -263,7 +268,8 @@ impl Placing {
         }
     }
 
-    /// The resource whose role a colocation with a resource is about.
+    /// Returns the resource whose role counts in a colocation with `rsc`. This is the inner
+    /// resource for a bundle's container, IP address or connection, and `rsc` itself otherwise.
     pub(crate) fn role_bearer(&self, rsc: ResourceIx) -> ResourceIx {
         match self.cluster.bundle_of(rsc) {
             Some(bundle) => self
@@ -280,7 +286,8 @@ impl Placing {
         }
     }
 
-    /// What a colocation bears on.
+    /// Determines whether a colocation affects the dependent's location, its role, or neither. With
+    /// `preview`, the resources need not be assigned yet.
     pub(crate) fn affects(
         &self,
         dependent: ResourceIx,
@@ -314,13 +321,13 @@ impl Placing {
         Affects::Location
     }
 
-    /// Tells whether a resource is an instance, or in one, of a promotable clone.
+    /// Returns `true` if a resource is part of a promotable clone.
     pub(crate) fn in_promotable(&self, rsc: ResourceIx) -> bool {
         self.cluster.clone_of(rsc).is_some_and(|clone| self.cluster[clone].promotable())
     }
 
-    /// A node attribute, looked up as the resource wants it: of a guest itself, or of the host
-    /// that it will be on.
+    /// Returns a node attribute as `rsc` sees it. On a guest node with
+    /// `container-attribute-target=host`, the attribute is read from the assigned host.
     pub(crate) fn node_value(
         &self,
         node: NodeIx,
@@ -334,8 +341,8 @@ impl Placing {
         self.value_at(node, attribute, of_host)
     }
 
-    /// As `node_value`, for colocations: nothing else can run where bundled resources do, so they
-    /// are colocated by their hosts.
+    /// Like `node_value`, but always uses the host for a bundled resource, because nothing else can
+    /// run on its bundle node.
     pub(crate) fn colocation_value(
         &self,
         node: NodeIx,
@@ -399,7 +406,7 @@ impl Placing {
         }
     }
 
-    /// Lets a colocation bear on whether the dependent is promoted where it is.
+    /// Applies a colocation to the promotion priority of a dependent that is already assigned.
     fn apply_to_merit(
         &mut self,
         dependent: ResourceIx,
@@ -416,7 +423,7 @@ impl Placing {
         {
             return;
         }
-        // what is nowhere is not with the dependent either
+        // An unassigned primary counts as being on a different node.
         let attribute = colocation.attribute();
         let own = self.colocation_value(here, attribute, dependent);
         let together =
@@ -432,7 +439,7 @@ impl Placing {
         self.sway(dependent, score, cause);
     }
 
-    /// Everything that must be together with a resource, the resource itself included.
+    /// Adds to `found` a resource and all resources that must run on the same node.
     pub(crate) fn colocated(
         &self,
         rsc: ResourceIx,
@@ -476,7 +483,7 @@ impl Placing {
     }
 }
 
-/// Compares attribute values without regard to case; two missing ones are equal.
+/// Compares attribute values case-insensitively. Two missing values are equal.
 pub(crate) fn same(a: Option<&str>, b: Option<&str>) -> bool {
     match (a, b) {
         (Some(a), Some(b)) => a.eq_ignore_ascii_case(b),

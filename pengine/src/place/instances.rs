@@ -1,7 +1,7 @@
-//! Assignment of instances: the copies of a clone, or the containers of a bundle.
+//! Assigns the instances of a clone or the containers of a bundle.
 //!
-//! Instances are alike, so which of them goes where is decided for all of them together: those
-//! that can stay do so first, then the rest is spread, never more to a node than allowed.
+//! Instances are interchangeable, so they are assigned together. Instances that can stay on their
+//! node are assigned first. The rest are then spread within the per-node limit.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -14,18 +14,18 @@ use crate::place::placing::Placing;
 use crate::state::cluster::Cluster;
 use crate::state::ledger::{Cause, Cell, Table, cell_of};
 
-/// How many instances may be assigned at all, and how many of them to one node.
+/// The maximum number of instances, in total and per node.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limits {
     pub(crate) total: usize,
     pub(crate) per_node: usize,
 }
 
-/// The instances of one clone or bundle while they are being assigned.
+/// The state of assigning the instances of one clone or bundle.
 struct Spread {
     collective: ResourceIx,
     limits: Limits,
-    /// Instances assigned to each node so far, those reserved included.
+    /// The number of instances assigned to or reserved on each node so far.
     occupied: Vec<usize>,
 }
 
@@ -59,7 +59,8 @@ impl Placing {
         let mut instances = self.cluster[rsc].children.clone();
         self.sort_instances(&mut instances);
         self.assign_instances(rsc, &instances, limits);
-        // what is colocated with the clone goes through its instances in the same order
+        // Keep the sorted order, so that colocations with the clone visit its instances in that
+        // order.
         self.cluster[rsc].children = instances;
         if promotable {
             self.choose_promoted(rsc);
@@ -70,7 +71,7 @@ impl Placing {
         None
     }
 
-    /// Assigns the instances of a clone or bundle, which the caller has put in order.
+    /// Assigns the instances of a clone or bundle. `instances` must already be sorted.
     pub(crate) fn assign_instances(
         &mut self,
         collective: ResourceIx,
@@ -103,14 +104,15 @@ impl Placing {
         }
     }
 
-    /// The number of instances a node would have if they were spread evenly.
+    /// Returns the number of instances per node in an even spread, which is at least 1.
     fn fair_share(&self, spread: &Spread) -> usize {
         let candidates = self.scores.candidates(spread.collective);
         let usable = candidates.iter().filter(|node| self.available(**node, None, false)).count();
         spread.limits.total.checked_div(usable).unwrap_or(0).max(1)
     }
 
-    /// The node where an active, healthy instance could simply stay.
+    /// Returns an instance's current node if the instance is healthy and unassigned, and the node
+    /// is available and below its fair share.
     fn node_to_keep(
         &self,
         spread: &Spread,
@@ -126,10 +128,10 @@ impl Placing {
         (has_room && self.available(node, None, false)).then_some(node)
     }
 
-    /// Tries to leave an instance where it is.
+    /// Tries to assign an instance to its current node and returns `true` on success.
     ///
-    /// When it would rather be elsewhere, a place there is set aside for another instance, since
-    /// instances are alike, and the attempt is made again; as often as there are instances left.
+    /// If the instance prefers another node, a slot there is reserved for a different instance and
+    /// the attempt is repeated, at most `left` times.
     fn keep_instance(
         &mut self,
         spread: &mut Spread,
@@ -152,7 +154,8 @@ impl Placing {
             if chosen.is_some() {
                 self.unassign(instance);
             } else {
-                // the members of a group that fits nowhere have been asked often enough
+                // Reset only the instance itself. The members of a group that fits nowhere are not
+                // tried again.
                 self.homes[instance.position()].provisional = true;
             }
             for (part, table) in &scores {
@@ -184,7 +187,8 @@ impl Placing {
                 self.ban_instance(instance, node);
             }
         }
-        // an attempt to keep an instance can be undone: it must not stop it for good
+        // An attempt to keep an instance on its node may be undone, so a failure must not stop the
+        // instance.
         self.assign(instance, prefer, prefer.is_none())
     }
 
@@ -206,7 +210,7 @@ impl Placing {
         }
     }
 
-    /// Lets a resource run on no node at all.
+    /// Bans a resource from all nodes.
     pub(crate) fn ban_everywhere(&mut self, rsc: ResourceIx, why: &'static str) {
         for position in 0..self.cluster.nodes.len() {
             let node = NodeIx::at(position);
@@ -223,13 +227,14 @@ impl Placing {
         }
     }
 
-    /// Puts instances in the order in which they get their nodes.
+    /// Sorts instances into the order in which they are assigned.
     pub(crate) fn sort_instances(&mut self, instances: &mut [ResourceIx]) {
         let mut pulls = Pulls::new();
         list_sort(instances, &mut |a, b| self.compare_instances(*a, *b, &mut pulls));
     }
 
-    /// Those that are best left alone come first.
+    /// Compares two instances for assignment order. The instance with the stronger claim to stay on
+    /// its node comes first.
     pub(crate) fn compare_instances(
         &mut self,
         a: ResourceIx,
@@ -238,11 +243,11 @@ impl Placing {
     ) -> Ordering {
         let (mut node_a, count_a, _) = self.cluster.active_node(a);
         let (mut node_b, count_b, _) = self.cluster.active_node(b);
-        // of active ones, those active in fewer places
+        // Among active instances, prefer the one that is active on fewer nodes.
         if count_a > 0 && count_b > 0 && count_a != count_b {
             return count_a.cmp(&count_b);
         }
-        // inactive, or active where they may be
+        // Prefer an instance that is inactive or active on an allowed node.
         let fits_a = self.forget_banned(a, &mut node_a);
         let fits_b = self.forget_banned(b, &mut node_b);
         let order = fits_b.cmp(&fits_a).then_with(|| self.merit(b).cmp(&self.merit(a)));
@@ -256,7 +261,7 @@ impl Placing {
             (Some(a), Some(b)) => (a, b),
         };
         let usable = |node: NodeIx| self.available(node, None, false);
-        // (what is not managed may be where its clone has no score)
+        // An unmanaged instance may be active on a node that its clone does not allow.
         let known = |instance: ResourceIx, node: NodeIx| {
             self.cluster[instance].parent.is_none_or(|whole| self.scores.allowed(whole, node))
         };
@@ -271,7 +276,8 @@ impl Placing {
             .then_with(|| number_of(&self.cluster, a).cmp(&number_of(&self.cluster, b)))
     }
 
-    /// Tells whether an instance is inactive or where it may be; otherwise it counts as inactive.
+    /// Returns `true` if an instance is inactive or active on an allowed node. Otherwise clears
+    /// `node`, so that the instance counts as inactive.
     fn forget_banned(&self, instance: ResourceIx, node: &mut Option<NodeIx>) -> bool {
         let Some(at) = *node else { return true };
         let fits =
@@ -286,7 +292,7 @@ impl Placing {
         self.cluster.family(rsc).into_iter().any(|part| self.cluster[part].failed)
     }
 
-    /// How much colocations speak for the node that an instance is on.
+    /// Returns the score that colocations give to an instance's current node.
     fn pull(&mut self, instance: ResourceIx, node: NodeIx, pulls: &mut Pulls) -> Score {
         if let Some(known) = pulls.get(&instance) {
             return *known;
@@ -303,17 +309,17 @@ impl Placing {
     }
 }
 
-/// How much colocations speak for the places of instances, asked once in a sort: nothing that
-/// they depend on moves meanwhile.
+/// A cache of the colocation score of each instance's current node. The scores cannot change during
+/// one sort.
 pub(crate) type Pulls = BTreeMap<ResourceIx, Score>;
 
-/// The number at the end of an instance's name.
+/// Returns the instance number at the end of an instance's id, or 0 if there is none.
 fn number_of(cluster: &Cluster, instance: ResourceIx) -> u64 {
     let id = &cluster[instance].id;
     id.rsplit(':').next().and_then(|number| number.parse().ok()).unwrap_or(0)
 }
 
-/// Sorts instances by the number at the end of their names.
+/// Sorts instances by instance number.
 pub(crate) fn sort_by_number(cluster: &Cluster, instances: &mut [ResourceIx]) {
     instances.sort_by_cached_key(|instance| number_of(cluster, *instance));
 }

@@ -1,4 +1,4 @@
-//! Resources while they get their nodes, and when they have them.
+//! The scheduler state during and after the assignment of resources to nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use crate::state::decision::Record;
 use crate::state::ledger::{Cell, Scores, Table};
 use crate::state::scene::{Home, Scene};
 
-/// Resources while they are being assigned.
+/// The scheduler state while resources are being assigned.
 #[derive(Debug)]
 pub(crate) struct Placing {
     pub(crate) cluster: Cluster,
@@ -21,16 +21,16 @@ pub(crate) struct Placing {
     pub(crate) scores: Scores,
     pub(crate) rules: Constraints,
     pub(crate) homes: Vec<Home>,
-    /// Resources assigned to each node so far.
+    /// The number of resources assigned to each node so far.
     pub(crate) counts: Vec<i64>,
-    /// Free capacity of each node.
+    /// The free capacity of each node.
     pub(crate) free: Vec<BTreeMap<String, i64>>,
     pub(crate) promotion: Promotion,
     pub(crate) surveys: crate::place::survey::Surveys,
     pub(crate) record: Record,
 }
 
-/// Resources with their nodes.
+/// The scheduler state after all resources have been assigned.
 #[derive(Debug)]
 pub(crate) struct Placed {
     pub(crate) cluster: Cluster,
@@ -43,31 +43,32 @@ pub(crate) struct Placed {
     pub(crate) record: Record,
 }
 
-/// How much speaks for the promotion of each instance.
+/// The promotion priorities of clone instances.
 #[derive(Debug, Default)]
 pub(crate) struct Promotion {
-    /// What an instance earns by itself; without an entry, its `priority`.
+    /// Each instance's own promotion priority. An instance without an entry uses its `priority`
+    /// meta-attribute.
     pub(super) merits: BTreeMap<ResourceIx, Cell>,
-    /// The score by which instances were compared at last, for those that had a node.
+    /// The final score by which each instance is ranked for promotion.
     pub(super) ranks: BTreeMap<ResourceIx, Cell>,
-    /// Clones whose instances are given roles, or have them already.
+    /// The clones for which role selection has started or finished.
     pub(super) begun: BTreeSet<ResourceIx>,
 }
 
 impl Promotion {
-    /// Tells whether the roles of a clone's instances are being decided, or are.
+    /// Returns `true` if role selection for a clone has started or finished.
     pub(crate) fn begun(&self, clone: ResourceIx) -> bool {
         self.begun.contains(&clone)
     }
 
-    /// The score by which an instance was compared with its siblings.
+    /// Returns the final score by which an instance was ranked for promotion.
     pub(crate) fn rank(&self, instance: ResourceIx) -> Option<Cell> {
         self.ranks.get(&instance).copied()
     }
 }
 
 impl Placed {
-    /// A look at where things are.
+    /// Returns a read-only view of the current assignments.
     pub(crate) fn scene(&self) -> Scene<'_> {
         Scene {
             cluster: &self.cluster,
@@ -78,8 +79,8 @@ impl Placed {
         }
     }
 
-    /// Takes a resource, and all that is in it, off its node for good, which has room for others then; tells whether
-    /// that changes anything.
+    /// Unassigns and stops a resource and its descendants, releasing their node capacity. Returns
+    /// `true` if any of them was assigned.
     pub(crate) fn give_up(&mut self, rsc: ResourceIx) -> bool {
         let mut changed = false;
         for part in self.cluster.family(rsc) {
@@ -103,7 +104,7 @@ impl Placing {
         self.homes[rsc.position()]
     }
 
-    /// A look at where things are.
+    /// Returns a read-only view of the current assignments.
     pub(crate) fn scene(&self) -> Scene<'_> {
         Scene {
             cluster: &self.cluster,
@@ -114,17 +115,17 @@ impl Placing {
         }
     }
 
-    /// The nodes that a resource may be assigned to, by name.
+    /// Returns a resource's allowed nodes, sorted by name.
     pub(crate) fn candidates_in_order(&self, rsc: ResourceIx) -> Vec<NodeIx> {
         self.scene().candidates_in_order(rsc)
     }
 
-    /// Tells whether a node can take resources; a score, if given, must not be negative.
+    /// Returns `true` if a node can run resources and `score`, if given, is not negative.
     pub(crate) fn available(&self, node: NodeIx, score: Option<Score>, guest: bool) -> bool {
         self.scene().available(node, score, guest)
     }
 
-    /// Tells whether any node of a table can take resources.
+    /// Returns `true` if a score table has an available node with a non-negative score.
     pub(crate) fn any_available(&self, table: &Table) -> bool {
         table.iter().enumerate().any(|(position, cell)| {
             cell.present()

@@ -1,11 +1,12 @@
-//! Which instances of a promotable clone are promoted.
+//! Chooses which instances of a promotable clone are promoted.
 //!
-//! It happens in two moments of a clone's assignment. Before the instances have nodes, promotion
-//! scores draw them to the nodes where they could be promoted ([`Placing::draw_to_promotion`]).
-//! Once they have nodes, each instance gets a *merit*: its promotion score, changed by location
-//! constraints and colocations that name a role. Merits are put on the clone's nodes, where what is
-//! colocated with the promoted instance adds its wishes; the best instances are promoted, as many
-//! as `promoted-max` and `promoted-node-max` let in ([`Placing::choose_promoted`]).
+//! Before the instances are assigned, [`Placing::add_promotion_scores`] adds their promotion scores
+//! to their node scores.
+//!
+//! Afterwards, [`Placing::choose_promoted`] gives each instance a *merit*: its promotion score,
+//! adjusted by role-specific locations and colocations. The merits are added to the clone's node
+//! scores, together with the preferences of resources colocated with the promoted role. The best
+//! instances are then promoted, within the limits `promoted-max` and `promoted-node-max`.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -24,12 +25,12 @@ use crate::state::cluster::{Cluster, QuorumPolicy};
 use crate::state::decision::{Listed, Shown};
 use crate::state::ledger::{Cause, Cell};
 
-/// The merit of an instance that no agent wants to be promoted: any location constraint or
-/// colocation for the promoted role makes up for it.
+/// The promotion priority of an instance that has no promotion score. Any positive constraint for
+/// the promoted role outweighs it.
 const UNWANTED: i64 = -1;
 
-/// The attributes by which one agent can ask for promotion: its own, and one that it shares with
-/// the other instances.
+/// The names of the node attributes that can hold a primitive's promotion score: one for this
+/// instance, and one shared by all instances of an anonymous clone.
 struct Asked {
     rsc: ResourceIx,
     own: String,
@@ -37,7 +38,7 @@ struct Asked {
 }
 
 impl Placing {
-    /// Draws instances to the nodes where their agents want them to be promoted.
+    /// Adds each instance's positive promotion scores to its node scores.
     pub(crate) fn draw_to_promotion(&mut self, clone: ResourceIx) {
         for instance in self.cluster[clone].children.clone() {
             let mut best = self.merit(instance);
@@ -58,7 +59,7 @@ impl Placing {
         }
     }
 
-    /// Gives every instance of a promotable clone its role.
+    /// Chooses the role of every instance of a promotable clone.
     pub(crate) fn choose_promoted(&mut self, clone: ResourceIx) {
         let locations = self.promoted_locations(clone);
         for instance in self.cluster[clone].children.clone() {
@@ -67,7 +68,8 @@ impl Placing {
         let ranked = self.rank_instances(clone);
         self.cluster[clone].children.clone_from(&ranked);
         let limit = self.cluster[clone].clone_info().map_or(0, |info| info.promoted_max);
-        // an instance that a stopped node left promoted cannot be demoted, so it counts first
+        // An instance left promoted on a stopped node cannot be demoted, so it counts against the
+        // limit first.
         let (left, ranked): (Vec<_>, Vec<_>) =
             ranked.into_iter().partition(|instance| self.is_left_promoted(*instance));
         let limit = limit.saturating_sub(left.len());
@@ -102,9 +104,10 @@ impl Placing {
         })
     }
 
-    /// Finds out what speaks for an instance on the node that it was assigned to.
+    /// Computes an instance's promotion priority on its assigned node.
     fn judge(&mut self, instance: ResourceIx, locations: &[Location]) {
-        // (a group in which one is known to be more than started stays as it is)
+        // A cloned group in which a member already has a higher role than `Started` keeps its
+        // roles.
         if self.cluster.role_of(instance, true) == Role::Started {
             for part in self.cluster.family(instance) {
                 if self.cluster[part].role == Role::Started {
@@ -112,7 +115,8 @@ impl Placing {
                 }
             }
         }
-        // one without a node keeps its score, so it comes before those with a node that must not be promoted
+        // An unassigned instance keeps its priority, so it sorts before assigned instances that
+        // must not be promoted.
         let Some(node) = self.assigned_node(instance) else { return };
         let score = |this: &Self| this.promotion_score(&this.asked_by(instance), node);
         match self.cluster.role_of(instance, false) {
@@ -127,7 +131,7 @@ impl Placing {
                 let cause = Cause::BuiltIn("must not be promoted");
                 self.set_merit(instance, Score::MINUS_INFINITY, cause);
             }
-            // unmanaged: it is promoted and stays so
+            // The instance is unmanaged and stays promoted.
             Role::Promoted => {}
         }
         for location in locations {
@@ -144,7 +148,8 @@ impl Placing {
         }
     }
 
-    /// The location constraints for the promoted role of a clone, its instances or its bundle.
+    /// Returns the location constraints for the promoted role of a clone, its instances or its
+    /// bundle.
     fn promoted_locations(&self, clone: ResourceIx) -> Vec<Location> {
         let instances = &self.cluster[clone].children;
         let bundle = self.cluster.bundle_of(clone);
@@ -154,10 +159,11 @@ impl Placing {
         all.filter(|l| l.role == Role::Promoted && about(l.resource)).cloned().collect()
     }
 
-    /// Returns the instances of a clone in the order of promotion.
+    /// Returns the instances of a clone in promotion order.
     ///
-    /// The clone's own scores are where merits and the wishes of others meet. They stay, so that what is
-    /// colocated with the clone keeps to its promoted instances first.
+    /// The instances' promotion priorities and the preferences of colocated resources are added to
+    /// the clone's node scores. They are not removed afterwards, so that dependents of the clone
+    /// prefer its promoted instances.
     fn rank_instances(&mut self, clone: ResourceIx) -> Vec<ResourceIx> {
         self.homes[clone.position()].merging = true;
         self.promotion.begun.insert(clone);
@@ -175,7 +181,7 @@ impl Placing {
             let rank = match self.standing(instance) {
                 _ if self.stays_promoted(instance) => self.infinite_rank(),
                 Some((node, _)) => self.scores.cell(clone, node),
-                // (a colocation may have taken the node away since)
+                // A colocation may have unassigned the instance in the meantime.
                 None if self.assigned_node(instance).is_none() => self.inactive_rank(),
                 None => self.merit_cell(instance),
             };
@@ -188,7 +194,8 @@ impl Placing {
         sorted
     }
 
-    /// An instance that may be promoted: its node, and what it puts in for it.
+    /// Returns an instance's assigned node and promotion priority, or `None` if it is not eligible
+    /// for promotion.
     fn standing(&self, instance: ResourceIx) -> Option<(NodeIx, Score)> {
         let node = self.assigned_node(instance)?;
         let merit = if self.cluster.role_of(instance, false) == Role::Promoted {
@@ -199,7 +206,7 @@ impl Placing {
         (merit >= Score::ZERO).then_some((node, merit))
     }
 
-    /// Lets resources that are colocated with promoted instances say where they would like them.
+    /// Adds the node preferences of resources that are colocated with the clone's promoted role.
     fn add_promoted_colocations(&mut self, clone: ResourceIx) {
         for index in self.with_this(clone) {
             let colocation = self.colocation(index);
@@ -251,7 +258,8 @@ impl Placing {
         self.scores.ledger.begin(Score::MINUS_INFINITY, cause)
     }
 
-    /// The better rank comes first, then the higher current role, then the usual order.
+    /// Orders instances by higher promotion rank, then by higher current role, then by assignment
+    /// order.
     fn compare_for_promotion(
         &mut self,
         a: ResourceIx,
@@ -265,14 +273,14 @@ impl Placing {
             .then_with(|| self.compare_instances(a, b, pulls))
     }
 
-    /// The node of an instance, if the instance can be promoted there.
+    /// Returns an instance's assigned node if the instance can be promoted there.
     fn node_for_promotion(
         &self,
         clone: ResourceIx,
         instance: ResourceIx,
         promoted_on: &[NodeIx],
     ) -> Option<NodeIx> {
-        // every member of a cloned group must be fit
+        // Every member of a cloned group must be promotable on its node.
         for &child in &self.cluster[instance].children {
             self.node_for_promotion(clone, child, promoted_on)?;
         }
@@ -290,7 +298,7 @@ impl Placing {
         fit.then_some(node)
     }
 
-    /// Without quorum, a partition that may only go on with what it runs promotes nothing.
+    /// Returns `true` if `no-quorum-policy=freeze` prevents the promotion of an instance.
     fn frozen(&self, instance: ResourceIx) -> bool {
         self.cluster[instance].role < Role::Promoted
             && !self.cluster.quorate
@@ -325,7 +333,7 @@ impl Placing {
         self.promotion.rank(instance).map_or(Score::ZERO, |rank| self.scores.ledger.score(rank))
     }
 
-    /// How much speaks for an instance so far.
+    /// Returns an instance's current promotion priority.
     pub(crate) fn merit(&self, instance: ResourceIx) -> Score {
         match self.promotion.merits.get(&instance) {
             Some(cell) => self.scores.ledger.score(*cell),
@@ -347,9 +355,10 @@ impl Placing {
         self.promotion.merits.insert(instance, cell);
     }
 
-    /// Adds to what speaks for an instance; what concerns a group's member concerns the group.
+    /// Adds `score` to a resource's promotion priority.
     ///
-    /// The member's actions become as urgent as its promotion.
+    /// For a group member, the score is also added to the group, and the result becomes the
+    /// priority of the member's actions.
     pub(crate) fn sway(&mut self, rsc: ResourceIx, score: Score, cause: Cause) {
         self.add_merit(rsc, score, cause);
         if let Some(group) = self.cluster[rsc].parent.filter(|p| self.cluster[*p].is_group()) {
@@ -365,7 +374,7 @@ impl Placing {
         self.promotion.merits.insert(instance, cell);
     }
 
-    /// The attributes by which agents can ask for the promotion of an instance.
+    /// Returns the names of the promotion score attributes for each primitive in an instance.
     fn asked_by(&self, instance: ResourceIx) -> Vec<Asked> {
         let family = self.cluster.family(instance).into_iter();
         let agents = family.filter(|part| self.cluster[*part].children.is_empty());
@@ -379,9 +388,9 @@ impl Placing {
         asked.collect()
     }
 
-    /// The score that agents gave to the promotion of an instance on a node; none if they did not.
+    /// Returns an instance's promotion score on a node, or `None` if none is set.
     ///
-    /// A cloned group has the sum of its members' scores.
+    /// The score of a cloned group is the sum of its members' scores.
     fn promotion_score(&self, asked: &[Asked], node: NodeIx) -> Option<Score> {
         let scores = asked.iter().filter_map(|asked| {
             if !self.promotion_score_counts(asked.rsc, node) {
@@ -409,11 +418,11 @@ impl Placing {
         }
     }
 
-    /// Tells whether an attribute that is named after the resource is about this instance.
+    /// Returns `true` if the promotion score attribute on a node applies to this instance.
     ///
-    /// Anonymous instances share the attribute: it belongs to the one that is active on the node,
-    /// or to any if the node is known to run none. As long as nothing is known about an instance
-    /// anywhere it counts, since it may be a permanent one from before.
+    /// Anonymous instances share the attribute. It applies to the instance that is active on the
+    /// node, or to all instances if the node is known to run none. It also applies if the
+    /// instance's state is unknown on all nodes, because it may be a permanent attribute.
     fn promotion_score_counts(&self, instance: ResourceIx, node: NodeIx) -> bool {
         if self.scores.get(instance, node) < Score::ZERO {
             return false;
@@ -434,7 +443,8 @@ impl Placing {
         }
     }
 
-    /// The same member of all instances of the clone.
+    /// Returns the counterparts of a primitive in all instances of its clone, including the
+    /// primitive itself.
     fn siblings(&self, instance: ResourceIx) -> Cow<'_, [ResourceIx]> {
         let Some(clone) = self.cluster.clone_of(instance) else { return vec![instance].into() };
         if self.cluster[instance].parent == Some(clone) {
@@ -448,7 +458,8 @@ impl Placing {
         family.into()
     }
 
-    /// Lets a colocation with instances in a role bear on where the dependent goes.
+    /// Applies a colocation with a clone's promoted or unpromoted role to the dependent's node
+    /// scores.
     pub(crate) fn follow_role(
         &mut self,
         dependent: ResourceIx,
@@ -466,7 +477,7 @@ impl Placing {
             }
             places.push((node, self.score_at_home(instance)));
         }
-        // promoted with promoted says nothing about where instances are started
+        // A colocation between two promoted roles does not restrict where instances are started.
         let both_promoted = colocation.dependent_role == Role::Promoted
             && colocation.primary_role == Role::Promoted;
         if colocation.score.is_infinite() && !both_promoted {
@@ -474,8 +485,8 @@ impl Placing {
         }
     }
 
-    /// The score that an instance has where it was assigned; for a group, that of its first member.
-    /// Where it was left alone, nothing speaks for the place but the node itself.
+    /// Returns an instance's score on its assigned node. A group uses its first assigned member,
+    /// and an unmanaged resource uses the node's own score.
     fn score_at_home(&self, instance: ResourceIx) -> Score {
         let family = self.cluster.family(instance);
         let score = |part: ResourceIx| {
@@ -486,7 +497,8 @@ impl Placing {
         family.into_iter().find_map(score).unwrap_or_default()
     }
 
-    /// Adds a colocation's score on all nodes that count as the same place as a node.
+    /// Adds a colocation's score to all of the dependent's nodes that match `node` in the
+    /// colocation's node attribute.
     fn add_score_beside(
         &mut self,
         dependent: ResourceIx,
@@ -505,8 +517,7 @@ impl Placing {
         }
     }
 
-    /// Lets a colocation with an instance in a role bear on the promotion of an instance that has
-    /// its node already.
+    /// Applies a colocation with a clone's role to the promotion priority of an assigned dependent.
     pub(crate) fn follow_role_by_merit(
         &mut self,
         dependent: ResourceIx,
@@ -547,7 +558,7 @@ impl Placing {
     }
 }
 
-/// A resource's name without an instance number.
+/// Returns a resource's id without its instance number.
 fn base_name(cluster: &Cluster, rsc: ResourceIx) -> &str {
     let id = &cluster[rsc].id;
     match id.rsplit_once(':') {

@@ -1,10 +1,9 @@
-//! What can be heard along colocations: for a resource, on which nodes it and all that follows it
-//! have anything to say.
+//! Caches the nodes whose scores a chain of colocations can change.
 //!
-//! In a chain of clones each instance asks all that comes behind it, and nearly always hears
-//! nothing. So what a walk can find is found out once and holds until a score on the way changes;
-//! a walk is then made only for the nodes where there is something to hear, and not at all if there
-//! are none.
+//! In a chain of clones, each instance would traverse all dependent resources, nearly always
+//! without effect. A survey records the possible effects once and stays valid until a score in the
+//! chain changes. The traversal is then limited to the affected nodes, or skipped if there are
+//! none.
 
 use std::rc::Rc;
 
@@ -15,36 +14,36 @@ use crate::place::placing::Placing;
 use crate::state::cluster::Variant;
 use crate::state::ledger::{Cell, Table};
 
-/// What a walk can do to the score of a node.
+/// The effect that a colocation traversal can have on a node's score.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Say {
     Nothing,
-    /// Only more, as long as no colocation on the way keeps apart.
+    /// The score can only rise, unless the chain contains an anti-colocation.
     More,
     Less,
 }
 
-/// What a walk from a resource along those that follow it can find, whatever way it takes.
+/// The possible effects on node scores of traversing a resource and all its colocation dependents.
 #[derive(Debug, Default)]
 pub(crate) struct Survey {
-    /// By node; empty if nothing is to be heard anywhere.
+    /// The effect on each node. Missing entries mean no effect.
     says: Vec<Say>,
-    /// A colocation on the way keeps apart: more becomes less.
+    /// `true` if the chain contains an anti-colocation, which turns an increase into a decrease.
     apart: bool,
 }
 
 impl Survey {
-    /// Tells whether there is nothing to hear about a node.
+    /// Returns `true` if the traversal cannot change a node's score.
     pub(crate) fn silent_about(&self, node: NodeIx) -> bool {
         self.says.get(node.position()).is_none_or(|say| *say == Say::Nothing)
     }
 
-    /// Tells whether there is nothing to hear about any place of a table that is of interest.
+    /// Returns `true` if the traversal cannot change any table entry that `of_interest` selects.
     fn silent_for(&self, table: &Table, of_interest: impl Fn(Cell) -> bool) -> bool {
         self.says.iter().zip(table).all(|(say, cell)| *say == Say::Nothing || !of_interest(*cell))
     }
 
-    /// Tells whether a node's score can become less.
+    /// Returns `true` if the traversal can lower a node's score.
     fn lowers(&self, node: NodeIx, factor: f32) -> bool {
         match self.says.get(node.position()) {
             None | Some(Say::Nothing) => false,
@@ -72,24 +71,24 @@ impl Survey {
     }
 }
 
-/// What is known about walks from a resource.
+/// The cache state of a resource's survey.
 #[derive(Clone, Debug, Default)]
 enum Known {
     #[default]
     Nothing,
-    /// It is being found out.
+    /// The survey is being computed.
     Asked,
-    /// It cannot be told beforehand: the way leads in a circle, through a bundle, or compares
-    /// attributes of nodes.
+    /// No survey is possible, because the chain has a cycle, includes a bundle, or uses a
+    /// `node-attribute`.
     Untold,
     Told(Rc<Survey>),
 }
 
-/// The surveys that hold.
+/// The cache of surveys, by resource.
 #[derive(Debug, Default)]
 pub(crate) struct Surveys {
     known: Vec<Known>,
-    /// By resource, those whose survey has its survey in it.
+    /// For each resource, the resources whose surveys include its survey.
     used_by: Vec<Vec<ResourceIx>>,
 }
 
@@ -106,7 +105,7 @@ impl Surveys {
         self.known[rsc.position()] = known;
     }
 
-    /// Forgets what depends on a resource's scores.
+    /// Invalidates the surveys that depend on a resource's scores.
     fn forget(&mut self, rsc: ResourceIx) {
         let mut stack = vec![rsc];
         while let Some(next) = stack.pop() {
@@ -117,7 +116,7 @@ impl Surveys {
         }
     }
 
-    /// Forgets everything that depends on scores or on what nodes can take.
+    /// Invalidates all computed surveys.
     pub(crate) fn forget_all(&mut self) {
         for (known, used_by) in self.known.iter_mut().zip(&mut self.used_by) {
             if matches!(known, Known::Told(_)) {
@@ -129,8 +128,10 @@ impl Surveys {
 }
 
 impl Placing {
-    /// What a walk from a resource can do to a table, if that can be told and the walk will not end
-    /// early: it does where no node is left that could take anything.
+    /// Returns the survey for a traversal from `source`.
+    ///
+    /// Returns `None` if no survey is possible, or if the traversal could leave `table` without an
+    /// available node and so end early.
     pub(crate) fn survey_for(
         &mut self,
         source: ResourceIx,
@@ -155,9 +156,10 @@ impl Placing {
         table.iter().enumerate().any(stays).then_some(survey)
     }
 
-    /// Tells whether a walk changes nothing in a table.
+    /// Returns `true` if the surveyed traversal cannot change `table`.
     pub(crate) fn is_silent(&self, survey: &Survey, table: &Table) -> bool {
-        // a ban cannot be outbid: who adds to it matters only to those who want it explained
+        // A ban cannot be overridden, so further scores on a banned node matter only for
+        // explanations.
         let explained = self.record.wanted();
         survey.silent_for(table, |cell| {
             cell.present() && (explained || !self.scores.ledger.score(cell).forbids())

@@ -1,4 +1,4 @@
-//! Capacity: what nodes have, what resources need.
+//! Tracks node capacity and resource utilization.
 
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::place::placing::Placing;
@@ -6,13 +6,13 @@ use crate::state::cluster::Placement;
 use crate::state::ledger::Cause;
 use crate::state::scene::{Amounts, compare_capacity};
 
-/// Amounts as listings have them.
+/// Formats amounts as ` name=value` pairs for the utilization listing.
 fn listed(amounts: &Amounts) -> String {
     amounts.iter().map(|(name, amount)| format!(" {name}={amount}")).collect()
 }
 
 impl Placing {
-    /// What a resource and all in it need.
+    /// Returns the total utilization of a resource and its descendants.
     pub(crate) fn needs(&self, rsc: ResourceIx) -> Amounts {
         let mut total = Amounts::new();
         for part in self.cluster.family(rsc) {
@@ -21,12 +21,13 @@ impl Placing {
         total
     }
 
-    /// Takes capacity from a node, or gives it back.
+    /// Subtracts a resource's utilization from a node's free capacity if `sign` is 1, or adds it
+    /// back if `sign` is -1.
     pub(crate) fn consume(&mut self, node: NodeIx, rsc: ResourceIx, sign: i64) {
         consume(&mut self.free[node.position()], &self.cluster[rsc].utilization, sign);
     }
 
-    /// Lists what all nodes have free.
+    /// Adds the free capacity of every node to the utilization listing.
     pub(crate) fn note_capacity(&mut self, when: &str) {
         for &node in &self.cluster.node_order {
             let name = &self.cluster[node].name;
@@ -35,7 +36,7 @@ impl Placing {
         }
     }
 
-    /// Lists what a resource takes of a node.
+    /// Adds a resource's usage of a node to the utilization listing.
     pub(crate) fn note_use(&mut self, rsc: ResourceIx, node: NodeIx) {
         let (rsc, node) = (&self.cluster[rsc], &self.cluster[node]);
         self.record.note(|| {
@@ -46,14 +47,16 @@ impl Placing {
 
     fn suffices(&self, node: NodeIx, need: &Amounts) -> bool {
         let free = &self.free[node.position()];
-        // a node has nothing of what it has no value for
+        // A missing capacity value counts as 0.
         let have = |name: &str| free.get(name).copied().unwrap_or(0);
         need.iter().all(|(name, amount)| *amount <= have(name))
     }
 
-    /// Bans a resource from nodes that are too small for it (together with what must go along,
-    /// where any node is large enough for that); returns the node with most free capacity if none
-    /// can take all together.
+    /// Bans a resource from nodes that lack capacity.
+    ///
+    /// If some node can hold the resource together with all resources that must be colocated with
+    /// it, their combined utilization is used. Otherwise only the resource's own is used, and the
+    /// node with the most free capacity is returned.
     pub(crate) fn ban_small_nodes(&mut self, rsc: ResourceIx) -> Option<NodeIx> {
         if self.cluster.properties.placement == Placement::Default {
             return None;
@@ -96,7 +99,8 @@ impl Placing {
         if any { None } else { most }
     }
 
-    /// What an unassigned resource needs; members that are listed themselves don't count twice.
+    /// Returns the utilization of an unassigned resource, excluding members that are in `listed` so
+    /// that they are not counted twice.
     fn unassigned_needs(&self, rsc: ResourceIx, listed: &[ResourceIx]) -> Amounts {
         let one = &self.cluster[rsc];
         let mut total = Amounts::new();
@@ -114,7 +118,7 @@ impl Placing {
         {
             total = self.unassigned_needs(*first, listed);
         } else if let Some(replica) = self.cluster.bundle(rsc).and_then(|b| b.replicas.first()) {
-            // like a clone, a bundle brings along one replica: its container and what is inside
+            // Count one replica, as for a clone: its container and its inner resource.
             for part in std::iter::once(replica.container).chain(replica.child) {
                 add(&mut total, &self.cluster[part].utilization, 1);
             }
@@ -123,7 +127,7 @@ impl Placing {
     }
 }
 
-/// Takes amounts from what is free, or gives them back.
+/// Subtracts `need` from `free` if `sign` is 1, or adds it back if `sign` is -1.
 pub(crate) fn consume(free: &mut Amounts, need: &Amounts, sign: i64) {
     for (name, amount) in need {
         if let Some(have) = free.get_mut(name) {
@@ -132,7 +136,7 @@ pub(crate) fn consume(free: &mut Amounts, need: &Amounts, sign: i64) {
     }
 }
 
-/// Adds amounts up.
+/// Adds `more`, multiplied by `sign`, to `total`.
 fn add(total: &mut Amounts, more: &Amounts, sign: i64) {
     for (name, amount) in more {
         *total.entry(name.clone()).or_default() += sign * amount;

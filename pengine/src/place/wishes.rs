@@ -1,5 +1,4 @@
-//! Wishes of colocated resources: what follows a resource, and what follows that in turn, says where
-//! it would like the resource to be.
+//! Adds the node preferences of directly and indirectly colocated resources to a resource's scores.
 
 use model::Score;
 
@@ -10,35 +9,36 @@ use crate::place::placing::Placing;
 use crate::place::survey::Survey;
 use crate::state::ledger::{Cause, Table};
 
-/// A score that marks a node which would have become negative.
+/// A sentinel score that marks a node whose score would have become negative.
 const MARK: i32 = -999_999;
 
-/// What adding a dependent's preferences takes into account.
+/// Flags that control how the preferences of colocated resources are added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Select(u8);
 
 impl Select {
-    /// Follow colocations of this resource with others, rather than of others with it.
+    /// Follow colocations towards primaries instead of towards dependents.
     pub(crate) const THIS_WITH: Self = Self(1);
-    /// Never make a node negative.
+    /// Never make a node's score negative.
     pub(crate) const NONNEGATIVE: Self = Self(2);
-    /// Something is known to be possible already.
+    /// Discard the preferences of a branch if they would leave no node available.
     pub(crate) const ACTIVE: Self = Self(4);
-    /// Nothing special.
+    /// No flags.
     pub(crate) const NONE: Self = Self(0);
 
     fn has(self, other: Self) -> bool {
         self.0 & other.0 != 0
     }
 
-    /// Both.
+    /// Returns the union of two flag sets.
     pub(crate) fn and(self, other: Self) -> Self {
         Self(self.0 | other.0)
     }
 }
 
 impl Placing {
-    /// Adds the preferences of a dependent, and of all that follow it, to a resource's own.
+    /// Adds the preferences of a colocation's dependent, and of its own dependents, to the scores
+    /// of `rsc`.
     pub(crate) fn add_dependents_scores(&mut self, index: ColocationIx, rsc: ResourceIx) {
         let colocation = self.colocation(index);
         if !self.has_influence(&colocation, None) {
@@ -63,7 +63,7 @@ impl Placing {
         }
     }
 
-    /// Adds the scores of `source` and of what is colocated with it to a table.
+    /// Adds the scores of `source` and of the resources colocated with it to the table `nodes`.
     pub(crate) fn add_colocated(
         &mut self,
         source: ResourceIx,
@@ -111,7 +111,7 @@ impl Placing {
         let asked = nodes.is_some();
         let mut work = match nodes {
             None => self.scores.table(source),
-            // the walk will not end early: nothing has to be put back
+            // The survey guarantees that no rollback is needed, so the table need not be cloned.
             Some(table) if survey.is_some() => std::mem::take(table),
             Some(table) => table.clone(),
         };
@@ -127,7 +127,7 @@ impl Placing {
         }
         let go_on = survey.is_some() || self.any_available(&work);
         if !go_on && select.has(Select::ACTIVE) {
-            // nothing would be left: forget the whole branch
+            // No node would remain available, so discard this branch.
             return;
         }
         if go_on {
@@ -162,7 +162,8 @@ impl Placing {
         *nodes = Some(work);
     }
 
-    /// Where none may become negative, those that would have are the last resort.
+    /// With the `NONNEGATIVE` flag, gives marked nodes the score 1, so that they remain usable as a
+    /// last resort.
     fn keep_marked_allowed(&mut self, table: &mut Table, select: Select) {
         if !select.has(Select::NONNEGATIVE) {
             return;
@@ -188,16 +189,17 @@ impl Placing {
         survey: Option<&Survey>,
     ) {
         let cause = self.cause_of(colocation, source);
-        // a resource that avoids another one says where the other should not be. Only if it has no other
-        // node itself, the other one gives way: where that is worth more than its stickiness
+        // An anti-colocated dependent pushes the primary off a node only if the dependent has just
+        // one allowed node and the score outweighs the primary's stickiness.
         let stickiness = self.cluster[colocation.primary].stickiness;
         let may_give_way =
             self.has_influence(colocation, None) && self.allowed_on_one(colocation.dependent);
         let gives_way = |score: Score| may_give_way && stickiness < -score;
-        // a group's own scores are in those of its first member; the others follow that one
+        // Only a group's first member includes the group's own scores, so add them for the other
+        // members.
         let follows = colocation.explicit() && colocation.dependent == source;
         let group = if follows { self.cluster.followed_group(source) } else { None };
-        // where nodes themselves are compared, only the node itself has the value
+        // If nodes are matched by name, only the node itself can match, so no search is needed.
         let by_name = colocation.by_name() && self.cluster.bundle_of(source).is_none();
         for (position, place) in nodes.iter_mut().enumerate() {
             let cell = *place;
@@ -242,7 +244,8 @@ impl Placing {
         candidates.iter().filter(|n| self.scores.get(rsc, **n) >= Score::ZERO).count() == 1
     }
 
-    /// A resource's score on a node that can take resources; else minus infinity.
+    /// Returns a resource's score on a node, or `-INFINITY` if the node is not allowed or not
+    /// available.
     pub(crate) fn score_if_available(&self, rsc: ResourceIx, node: NodeIx) -> Score {
         if self.scores.allowed(rsc, node) && self.available(node, None, false) {
             self.scores.get(rsc, node)
@@ -251,7 +254,7 @@ impl Placing {
         }
     }
 
-    /// The best score of a resource among the nodes whose attribute has a value.
+    /// Returns a resource's best score among the nodes on which `attribute` equals `value`.
     fn best_with_value(&self, rsc: ResourceIx, attribute: &str, value: Option<&str>) -> Score {
         let best_of = |node: NodeIx| self.score_if_available(rsc, node);
         if attribute == "#uname"

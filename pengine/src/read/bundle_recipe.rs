@@ -1,7 +1,7 @@
-//! What a bundle's element asks for, and the resources that it implies, as elements.
+//! Parses a `bundle` element and generates the XML of its implicit resources.
 //!
-//! Every path and option here is digested with the resource's parameters: another text would
-//! restart running containers.
+//! Every path and option here is part of a resource's parameter digest. Changing any of this text
+//! would restart running containers.
 
 use std::net::Ipv4Addr;
 
@@ -12,44 +12,45 @@ use crate::basics::values;
 use crate::state::bundle::Launcher;
 use crate::state::host_address::HOST_MARK;
 
-/// The port on which the executor in a container listens unless the bundle says otherwise.
+/// The default port of the executor inside a container.
 const DEFAULT_PORT: &str = "3121";
 const KEY_FILE: &str = "/etc/pacemaker/authkey";
 const LOG_DIRECTORY: &str = "/var/log/pacemaker/bundles";
 const EXECUTOR: &str = "/usr/sbin/pacemaker-remoted";
 
-/// A directory or file of the host inside the container.
+/// A host file or directory that is mounted into the container.
 #[derive(Clone, Debug)]
 struct Mount {
     source: String,
     target: String,
     options: Option<String>,
-    /// Each replica has a directory of its own below the source.
+    /// `true` if each replica mounts its own subdirectory of `source`.
     own_directory: bool,
 }
 
-/// A port of the host inside the container.
+/// A mapping from a host port to a container port.
 #[derive(Clone, Debug)]
 struct Port {
     source: String,
     target: String,
 }
 
-/// A replica's number and address.
+/// A replica's number and IP address.
 #[derive(Clone, Debug)]
 pub(crate) struct Place {
     pub(crate) number: usize,
     pub(crate) address: Option<String>,
 }
 
-/// What a bundle's element asks for.
+/// The parsed settings of a `bundle` element.
 #[derive(Clone, Debug)]
 pub(crate) struct Recipe {
     name: String,
     pub(crate) launcher: Launcher,
     pub(crate) image: String,
     pub(crate) replicas: usize,
-    /// As written; with a control port alone, only one container a host can listen on it.
+    /// The configured `replicas-per-host`. The effective value is 1 if replicas would conflict over
+    /// the control port.
     pub(crate) per_host_wanted: usize,
     pub(crate) promoted_max: usize,
     command: Option<String>,
@@ -62,12 +63,13 @@ pub(crate) struct Recipe {
     add_host: bool,
     mounts: Vec<Mount>,
     ports: Vec<Port>,
-    /// The primitive inside.
+    /// The primitive that runs inside the containers.
     inner: Option<Element>,
 }
 
 impl Recipe {
-    /// Reads a bundle's element; none when it names no launcher.
+    /// Parses a `bundle` element. Returns `None` if it has no id or no container element such as
+    /// `docker` or `podman`.
     pub(crate) fn read(xml: &Element) -> Option<Self> {
         let (launcher, how) = Launcher::ALL
             .into_iter()
@@ -108,17 +110,18 @@ impl Recipe {
         })
     }
 
-    /// The primitive inside.
+    /// Returns the primitive that runs inside the containers.
     pub(crate) fn inner(&self) -> Option<&Element> {
         self.inner.as_ref()
     }
 
-    /// Tells whether the executor inside can be reached: by an address or a port of its own.
+    /// Returns `true` if the executor in the container is reachable, which requires an IP range or
+    /// a control port.
     pub(crate) fn reachable(&self) -> bool {
         self.first_address.is_some() || self.control_port.is_some()
     }
 
-    /// Tells whether replicas would fight for the control port of a host.
+    /// Returns `true` if several replicas on one host would need the same control port.
     pub(crate) fn port_conflict(&self) -> bool {
         self.inner.is_some()
             && self.first_address.is_none()
@@ -126,12 +129,12 @@ impl Recipe {
             && self.per_host_wanted > 1
     }
 
-    /// How many replicas may run on one host.
+    /// Returns the maximum number of replicas per host.
     pub(crate) fn per_host(&self) -> usize {
         if self.port_conflict() { 1 } else { self.per_host_wanted }
     }
 
-    /// Numbers and addresses of all replicas.
+    /// Returns the number and IP address of every replica.
     pub(crate) fn places(&self) -> Vec<Place> {
         let mut last: Option<String> = None;
         (0..self.replicas)
@@ -146,7 +149,7 @@ impl Recipe {
             .collect()
     }
 
-    /// The clone made of the primitive inside.
+    /// Builds the clone that wraps the inner primitive, if there is one.
     pub(crate) fn clone_element(&self) -> Option<Element> {
         let inner = self.inner.as_ref()?;
         let kind = if self.promoted_max > 0 { "master" } else { "clone" };
@@ -165,7 +168,7 @@ impl Recipe {
         Some(Element::new("clone").with("id", id).with_child(set).with_child(inner.clone()))
     }
 
-    /// The resource that runs a replica's container.
+    /// Builds the resource that runs a replica's container.
     pub(crate) fn container_element(&self, place: &Place, all: &[Place]) -> Element {
         let id = sanitized(&format!("{}-{}-{}", self.name, self.launcher.name(), place.number));
         let (volumes, directories) = self.volumes(place);
@@ -181,12 +184,12 @@ impl Recipe {
         if let Some(command) = self.command.clone().or(default) {
             parameters.push(("run_cmd", command));
         }
-        // what runs inside has monitors of its own
+        // The resource inside the container has its own monitors.
         parameters.push(("monitor_cmd", "/bin/true".to_owned()));
         implicit(&id, self.launcher.name(), &self.attributes_id(place), &parameters)
     }
 
-    /// The resource that brings a replica's address up.
+    /// Builds the `IPaddr2` resource for a replica's IP address, if it has one.
     pub(crate) fn address_element(&self, place: &Place) -> Option<Element> {
         let address = place.address.as_ref()?;
         let id = sanitized(&format!("{}-ip-{address}", self.name));
@@ -199,13 +202,13 @@ impl Recipe {
         Some(implicit(&id, "IPaddr2", &self.attributes_id(place), &parameters))
     }
 
-    /// The usual name of a replica's node.
+    /// Returns the default name of a replica's node.
     pub(crate) fn node_name(&self, place: &Place) -> String {
         format!("{}-{}", self.name, place.number)
     }
 
-    /// The connection to the executor in a replica's container. Without an address of its own it
-    /// is found at the container's host, once that is known.
+    /// Builds the connection resource for a replica's executor. If the replica has no IP address, a
+    /// placeholder is used and later replaced by the container's host.
     pub(crate) fn connection_element(&self, place: &Place, name: &str, container: &str) -> Element {
         let address = place.address.clone().unwrap_or_else(|| HOST_MARK.to_owned());
         let meta: Pairs = [
@@ -231,7 +234,7 @@ impl Recipe {
             text.push_str(" --restart=no");
         }
         if self.first_address.is_some() {
-            // programs that bind to their address want a name for it
+            // Programs that bind to the replica's address need a host name that resolves to it.
             let option = if rkt { "--hostname=" } else { "-h " };
             text.push_str(&format!(" {option}{}-{}", self.name, place.number));
         }
@@ -259,11 +262,12 @@ impl Recipe {
         text
     }
 
-    /// The options for mounts, and the list of the replica's own directories.
+    /// Returns the command-line options for all mounts, and a comma-separated list of the replica's
+    /// own host directories.
     fn volumes(&self, place: &Place) -> (String, String) {
         let mut mounts = self.mounts.clone();
         if self.inner.is_some() {
-            // the executor needs its key, and its log outlives the container
+            // The executor needs the authentication key, and its log must outlive the container.
             mounts.push(Mount::plain(KEY_FILE, KEY_FILE));
             mounts.push(Mount { own_directory: true, ..Mount::plain(LOG_DIRECTORY, "/var/log") });
         }
@@ -307,7 +311,7 @@ impl Recipe {
                 }
                 (Launcher::Docker | Launcher::Podman, None) => {
                     if self.network.as_deref() == Some("host") {
-                        // it has the host's ports anyway
+                        // With host networking, no port mapping is needed.
                         continue;
                     }
                     format!(" -p {source}:{target}")
@@ -358,7 +362,8 @@ impl Port {
     }
 }
 
-/// The address after one; networks end before `.255`, and only IPv4 can be counted up.
+/// Returns the next IPv4 address, continuing at `.1` of the next /24 after `.254`. Returns `None`
+/// for IPv6 or if the range is exhausted.
 fn following(address: &str) -> Option<String> {
     let [a, b, c, d] = address.parse::<Ipv4Addr>().ok()?.octets();
     if c > 253 {
@@ -370,7 +375,7 @@ fn following(address: &str) -> Option<String> {
     }
 }
 
-/// An id without what XML forbids in one.
+/// Replaces `:` and `#` with dots to make a valid XML id.
 fn sanitized(id: &str) -> String {
     id.replace([':', '#'], ".")
 }
@@ -388,7 +393,7 @@ fn nvpairs(name: &str, id: &str, pairs: &[(&str, String)]) -> Element {
     set
 }
 
-/// A primitive that nobody configured, monitored every minute.
+/// Builds an implicit `ocf:heartbeat` primitive with a monitor every 60 s.
 fn implicit(id: &str, agent: &str, set_id: &str, parameters: &[(&str, String)]) -> Element {
     let monitor = Element::new("op")
         .with("id", format!("{id}-monitor-60s"))

@@ -1,4 +1,4 @@
-//! Reads bundles from the document: makes containers, addresses, connections and their nodes.
+//! Unpacks bundles, creating their containers, IP addresses, connections and nodes.
 
 use std::sync::Arc;
 
@@ -13,10 +13,10 @@ use crate::state::bundle::{Bundle, Replica};
 use crate::state::cluster::{Resource, Variant};
 use crate::state::ledger::{Cause, Cell};
 
-/// What a bundled instance gets for its own node, before anything else counts.
+/// The initial score of a bundled instance on its own bundle node.
 const OWN_NODE: i64 = 500;
 
-/// Adds a bundle and all that it implies.
+/// Adds a bundle and all its implicit resources and nodes.
 pub(crate) fn add(unpacked: &mut Unpacked, xml: &Arc<Element>) -> Option<ResourceIx> {
     let recipe = read(unpacked, xml)?;
     let mut rsc = Resource::new(xml.id()?.to_owned(), Arc::clone(xml));
@@ -62,7 +62,7 @@ pub(crate) fn add(unpacked: &mut Unpacked, xml: &Arc<Element>) -> Option<Resourc
     Some(bundle)
 }
 
-/// Reads a bundle's element and says what is wrong with it.
+/// Parses a `bundle` element and reports configuration errors.
 fn read(unpacked: &mut Unpacked, xml: &Element) -> Option<Recipe> {
     let id = xml.id().unwrap_or_default();
     let Some(mut recipe) = Recipe::read(xml) else {
@@ -92,11 +92,12 @@ fn read(unpacked: &mut Unpacked, xml: &Element) -> Option<Recipe> {
     Some(recipe)
 }
 
-/// Makes the clone inside and its instances parts of a bundle.
+/// Adjusts the discovery, notification and attribute settings of a bundle's inner clone and its
+/// instances.
 fn adopt(unpacked: &mut Unpacked, bundle: ResourceIx, child: ResourceIx, instances: &[ResourceIx]) {
     let cluster = &mut unpacked.cluster;
     for &instance in instances {
-        // nobody looks for it but in its own container
+        // The instance is probed only in its own container.
         cluster[instance].exclusive_discovery = true;
         if cluster[instance].notify {
             cluster[child].notify = true;
@@ -110,7 +111,7 @@ fn adopt(unpacked: &mut Unpacked, bundle: ResourceIx, child: ResourceIx, instanc
     }
 }
 
-/// Makes what belongs to one container.
+/// Creates the resources and the node of one replica.
 fn replica(
     unpacked: &mut Unpacked,
     bundle: ResourceIx,
@@ -147,7 +148,7 @@ fn replica(
         }
     }
     let cluster = &mut unpacked.cluster;
-    // what runs inside takes of the host's capacity, as its container
+    // The inner resource uses the host's capacity, so move its utilization to the container.
     cluster[container].utilization = std::mem::take(&mut cluster[child].utilization);
     cluster[node].connection = Some(remote);
     if let Some(address) = &place.address {
@@ -158,7 +159,8 @@ fn replica(
     Some(replica)
 }
 
-/// The name of a replica's node and connection: another one when a resource has the usual one.
+/// Returns the name of a replica's node and connection. Uses an internal name if a resource already
+/// has the default name.
 fn node_name(unpacked: &mut Unpacked, recipe: &Recipe, place: &Place, child: ResourceIx) -> String {
     let cluster = &mut unpacked.cluster;
     let name = recipe.node_name(place);
@@ -173,14 +175,14 @@ fn node_name(unpacked: &mut Unpacked, recipe: &Recipe, place: &Place, child: Res
     other
 }
 
-/// Finds or makes the node inside a container. Nothing but what is bundled runs there.
+/// Finds or creates the bundle node of a container. Only the bundled resource may run there.
 fn node(unpacked: &mut Unpacked, bundle: ResourceIx, name: &str) -> NodeIx {
     let node = crate::read::remote::add_node(&mut unpacked.cluster, name);
     unpacked.cluster[node].score = Score::MINUS_INFINITY;
     unpacked.cluster[node].exclusive = true;
     unpacked.cluster[node].attributes.insert("#kind".into(), "container".into());
-    // resources read before took it for an ordinary node; so did this bundle's container and
-    // address, which are looked for there then
+    // Resources unpacked earlier treated this as an ordinary node, so ban them from it. The
+    // bundle's own container and IP address are not banned and are therefore probed there.
     let cause = unpacked.scores.ledger.cause(Cause::NodeScore);
     for position in 0..unpacked.cluster.resources.len() {
         let rsc = ResourceIx::at(position);
@@ -193,7 +195,7 @@ fn node(unpacked: &mut Unpacked, bundle: ResourceIx, name: &str) -> NodeIx {
     node
 }
 
-/// Lets an instance run in its own container only.
+/// Restricts an instance to its own bundle node.
 fn confine(unpacked: &mut Unpacked, child: ResourceIx, node: NodeIx) {
     let own = Cause::BuiltIn("its own container");
     unpacked.scores.replace(child, Vec::new());

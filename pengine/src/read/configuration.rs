@@ -1,4 +1,4 @@
-//! The document's configuration as nodes and resources.
+//! Unpacks the CIB's configuration section into nodes and resources.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,11 +21,11 @@ use crate::state::cluster::{CloneInfo, Cluster, Node, Resource, Variant};
 use crate::state::ledger::{Cause, Scores};
 use crate::state::properties;
 
-/// More instances of one clone or bundle than any cluster runs are a slip of the hand, and would
-/// take all memory.
+/// The limit on instances per clone or bundle. A larger value is almost certainly a typo and could
+/// exhaust memory.
 const INSTANCES_MAX: usize = 1000;
 
-/// Reads the document.
+/// Unpacks the CIB, including its status section.
 pub(crate) fn unpack(document: &Element, now: WallTime, options: &Options) -> Unpacked {
     let document = Arc::new(crate::read::remote::with_connections(document));
     let now = match document.get("execution-date").and_then(|text| text.parse::<i64>().ok()) {
@@ -41,7 +41,7 @@ pub(crate) fn unpack(document: &Element, now: WallTime, options: &Options) -> Un
         cluster: Cluster {
             now,
             zone,
-            // with a watchdog, nodes can be trusted to fence themselves
+            // A watchdog counts as a fence device, because nodes can fence themselves.
             has_fencing_device: properties.have_watchdog,
             properties,
             quorate,
@@ -133,7 +133,8 @@ impl Unpacked {
             node.attributes.extend(attributes);
             node.utilization = amounts(&capacity);
             if let Some(known) = cluster.find_node(None, Some(name)) {
-                // a remote node may have an entry besides its connection's
+                // Merge entries with the same name. A remote node may have an entry in addition to
+                // the one for its connection.
                 let known = &mut cluster[known];
                 known.attributes.extend(node.attributes);
                 known.utilization.extend(node.utilization);
@@ -178,7 +179,7 @@ impl Unpacked {
         }
     }
 
-    /// Adds a resource and all below it.
+    /// Adds a resource and its descendants.
     pub(crate) fn add(
         &mut self,
         element: &Arc<Element>,
@@ -281,7 +282,8 @@ impl Unpacked {
         };
         let none = info.max == 0;
         self.cluster[clone].variant = Variant::Clone(Box::new(info));
-        // the first instance may turn out to be of a kind of which there can't be as many
+        // Re-read the maximum on each iteration, because adding the first instance can lower it
+        // (see `force_anonymous`).
         let mut made = 0;
         while made == 0 || self.cluster[clone].clone_info().is_some_and(|info| made < info.max) {
             self.add_instance(clone, none);
@@ -289,7 +291,8 @@ impl Unpacked {
         }
     }
 
-    /// How many instances are made where so many are asked for.
+    /// Limits a configured instance count to the supported maximum, and reports an error if it was
+    /// too high.
     pub(crate) fn instances(&mut self, id: &str, option: &str, wanted: usize) -> usize {
         let most = INSTANCES_MAX.max(self.cluster.nodes.len());
         if wanted > most {
@@ -301,8 +304,8 @@ impl Unpacked {
         wanted.min(most)
     }
 
-    /// Makes the clone that a resource is in anonymous, where agents like its can't tell instances
-    /// apart.
+    /// Makes the enclosing clone anonymous if the resource's agent class cannot distinguish
+    /// instances.
     fn force_anonymous(&mut self, rsc: ResourceIx) {
         let cluster = &mut self.cluster;
         let distinct = matches!(cluster[rsc].class(), "ocf" | "stonith");
@@ -321,7 +324,8 @@ impl Unpacked {
             info.node_max = 1;
             info.max = info.max.min(nodes);
         }
-        // the established scheduler forgets what is before it in an instance that is being made
+        // As in Pacemaker, earlier members of the group instance that is being built are not
+        // updated.
         for part in cluster.family(clone).into_iter().chain([rsc]) {
             cluster[part].unique = false;
         }
@@ -357,17 +361,19 @@ impl Unpacked {
         }
     }
 
-    /// Lets a resource run where resources may run unless something speaks against it.
+    /// Allows a resource on all nodes by default if the cluster is symmetric or the resource is a
+    /// guest connection.
     pub(crate) fn locate_by_default(&mut self, rsc: ResourceIx) {
         let one = &self.cluster[rsc];
-        // a guest's connection goes where the guest is, whatever the cluster's default
+        // A guest's connection must be able to follow its container, even in an asymmetric cluster.
         let guest = one.is_remote && one.meta.contains_key("container");
         if !(self.cluster.properties.symmetric || guest) || one.exclusive_discovery {
             return;
         }
         for position in 0..self.cluster.nodes.len() {
             let node = crate::basics::index::NodeIx::at(position);
-            // (a default says nothing of what is reserved for others; being a guest's does)
+            // The symmetric default excludes bundle nodes. In an asymmetric cluster, a guest
+            // connection is allowed on them too.
             if !(self.cluster.properties.symmetric && self.cluster[node].exclusive) {
                 let Self { cluster, scores, .. } = self;
                 add_own_score(cluster, scores, rsc, node, Score::ZERO, Cause::Start);
@@ -375,7 +381,7 @@ impl Unpacked {
         }
     }
 
-    /// Adds a score on all nodes.
+    /// Adds a score on all nodes to a resource and its descendants.
     pub(crate) fn locate_everywhere(&mut self, rsc: ResourceIx, score: Score, cause: Cause) {
         for position in 0..self.cluster.nodes.len() {
             let node = crate::basics::index::NodeIx::at(position);
@@ -383,7 +389,7 @@ impl Unpacked {
         }
     }
 
-    /// As `locate_everywhere`, for the resource itself and not for what is in it.
+    /// Like `locate_everywhere`, but does not affect the resource's descendants.
     pub(crate) fn locate_itself_everywhere(&mut self, rsc: ResourceIx, score: Score, cause: Cause) {
         for position in 0..self.cluster.nodes.len() {
             let node = crate::basics::index::NodeIx::at(position);
@@ -391,7 +397,7 @@ impl Unpacked {
         }
     }
 
-    /// Adds a score on one node.
+    /// Adds a score on one node to a resource and its descendants.
     pub(crate) fn locate(
         &mut self,
         rsc: ResourceIx,
@@ -402,7 +408,8 @@ impl Unpacked {
         add_score(&self.cluster, &mut self.scores, rsc, node, score, cause);
     }
 
-    /// Merges a template into what refers to it.
+    /// Returns a resource's element merged with its template, if it has one. Returns `None` if the
+    /// template does not exist.
     fn expand_template(&mut self, element: &Arc<Element>) -> Option<Arc<Element>> {
         let Some(template_id) = element.get("template") else { return Some(Arc::clone(element)) };
         let document = Arc::clone(&self.cluster.document);
@@ -433,7 +440,7 @@ impl Unpacked {
         }
         let own: Vec<_> = element.shared_children().cloned().collect();
         let own_ops: Vec<_> = own.iter().filter(|c| c.name() == "operations").cloned().collect();
-        // an operation takes the place of all those of its name for the same role
+        // An operation overrides all template operations with the same name and role.
         let key = |op: &Element| {
             let role = op.get("role").and_then(Role::parse).unwrap_or_default();
             let usual = matches!(role, Role::Unknown | Role::Started | Role::Unpromoted);
@@ -445,7 +452,7 @@ impl Unpacked {
             for ops in merged.children_mut().filter(|c| c.name() == "operations") {
                 ops.retain_children(|op| !overridden.contains(&key(op)));
             }
-            // template's remaining operations come after the resource's own
+            // The template's remaining operations come after the resource's own.
             let rest: Vec<_> = merged
                 .children_named("operations")
                 .flat_map(|ops| ops.shared_children().cloned().collect::<Vec<_>>())
@@ -458,7 +465,8 @@ impl Unpacked {
             rest.into_iter().for_each(|op| all.push(op));
             merged.push(all);
         }
-        // the last of several sets with the same score wins: the resource's own come after the template's
+        // Among sets with the same score the last one wins, so add the resource's sets after the
+        // template's.
         for child in own.iter().filter(|c| c.name() != "operations") {
             merged.push(Arc::clone(child));
         }
@@ -478,8 +486,8 @@ impl Unpacked {
     }
 }
 
-/// Tells whether nodes are unfenced: there is a device that switches them on, or a resource that wants
-/// it done.
+/// Returns `true` if the cluster uses unfencing, because a device provides it or a resource
+/// requires it.
 pub fn unfencing_provided(document: &Element) -> bool {
     let has = |section: &str, names: &[&str]| {
         document.at(&["configuration", section]).is_some_and(|section| {
@@ -493,14 +501,16 @@ pub fn unfencing_provided(document: &Element) -> bool {
     has("resources", &["provides", "requires"]) || has("rsc_defaults", &["requires"])
 }
 
-/// What there can be in a clone.
+/// Returns `true` if an element can be the child of a clone.
 fn is_cloneable(child: &Element) -> bool {
     matches!(child.name(), "primitive" | "group")
 }
 
-/// Returns entries for absent nodes that were removed from the configuration while resources may run there.
+/// Returns synthetic entries for nodes that were removed from the configuration but may still run
+/// resources.
 ///
-/// Only our controller writes `boot-id`, and it keeps such a history until the node is known to run nothing.
+/// Only Systole's controller writes `boot-id`. It keeps such a node's history until the node is
+/// known to run nothing.
 fn removed_nodes(document: &Element, nodes: &Element) -> Vec<Element> {
     let entry = |state: &Element| {
         let (id, name) = (state.id()?, state.get("uname")?);

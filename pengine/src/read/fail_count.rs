@@ -1,4 +1,4 @@
-//! Fail counts: what they sum up to, when they expire, when they force a resource away.
+//! Computes fail counts, their expiry, and the bans caused by `migration-threshold`.
 
 use crate::basics::entry::Entry;
 use crate::basics::entry::base_name;
@@ -12,10 +12,10 @@ use crate::state::cluster::Cluster;
 use crate::state::host_address::{CheckAbout, DeferredCheck};
 use crate::state::operation;
 
-/// How the names of attributes begin that are fail counts.
+/// The name prefix of fail count attributes.
 const COUNT: &str = "fail-count-";
 
-/// Infinity of fail counts.
+/// The value of an `INFINITY` fail count.
 const INFINITY: i64 = 1_000_000;
 
 /// A fail count and the time of the last failure.
@@ -25,12 +25,12 @@ pub(crate) struct FailCount {
     pub(crate) last: i64,
 }
 
-/// Tells whether anything has a fail count on a node.
+/// Returns `true` if any resource has a fail count on a node.
 pub(crate) fn any(cluster: &Cluster, node: NodeIx) -> bool {
     cluster[node].attributes.beginning_with(COUNT).next().is_some()
 }
 
-/// Sums up the raw fail count of a resource on a node.
+/// Returns the sum of a resource's fail counts on a node, ignoring expiry.
 pub(crate) fn raw(cluster: &Cluster, rsc: ResourceIx, node: NodeIx) -> FailCount {
     let history = cluster[rsc].history_id();
     let anonymous = cluster.anonymous(rsc);
@@ -62,8 +62,8 @@ pub(crate) fn raw(cluster: &Cluster, rsc: ResourceIx, node: NodeIx) -> FailCount
     total
 }
 
-/// Tells whether the end of an attribute's name, after the resource, names an operation: `#TASK_INTERVAL`.
-/// One without is of a Pacemaker before 1.1.17, and counts no more.
+/// Returns `true` if an attribute name suffix has the form `#TASK_INTERVAL`. Attributes without
+/// this suffix predate Pacemaker 1.1.17 and are ignored.
 fn names_operation(rest: &str) -> bool {
     let operation = rest.strip_prefix('#').and_then(|key| key.rsplit_once('_'));
     operation.is_some_and(|(task, interval)| {
@@ -73,8 +73,8 @@ fn names_operation(rest: &str) -> bool {
     })
 }
 
-/// The fail count; `effective` leaves out what has expired, `with_fillers` adds that of what the
-/// resource launches.
+/// Returns a resource's fail count on a node. With `effective`, expired failures are excluded. With
+/// `with_fillers`, the failures of resources that run inside it are included.
 pub(crate) fn get(
     cluster: &mut Cluster,
     rsc: ResourceIx,
@@ -85,8 +85,8 @@ pub(crate) fn get(
     get_about(cluster, rsc, node, effective, with_fillers, None)
 }
 
-/// As `get`, as one entry of the history sees it: a failure that blocks keeps the count from expiring,
-/// but of other entries that one knows nothing.
+/// Like `get`, but if `entry` is given, only that entry is checked for an `on-fail=block` failure.
+/// Such a failure prevents the count from expiring.
 fn get_about(
     cluster: &mut Cluster,
     rsc: ResourceIx,
@@ -102,7 +102,8 @@ fn get_about(
             Some(entry) => blocks_on_failure(cluster, rsc, std::slice::from_ref(entry)),
             None => {
                 let history = cluster[rsc].history_id();
-                // the instances of an anonymous clone have one count, so its history counts for all of them
+                // The instances of an anonymous clone share one fail count, so use the history of
+                // the base name.
                 let history = if cluster.anonymous(rsc) { base_name(history) } else { history };
                 blocks_on_failure(cluster, rsc, &entries(cluster, &cluster[node].name, history))
             }
@@ -124,8 +125,8 @@ fn get_about(
     total
 }
 
-/// Tells whether an operation with `on-fail=block` is among those that have failed. What says so by
-/// meta-attributes, or by defaults, does not count here.
+/// Returns `true` if an operation with `on-fail=block` has failed. Only the attribute on the `op`
+/// element counts, not meta-attributes or defaults.
 fn blocks_on_failure(cluster: &Cluster, rsc: ResourceIx, history: &[Entry]) -> bool {
     operation::entries(cluster, rsc).iter().any(|op| {
         let interval_ms = operation::interval_of(op);
@@ -141,7 +142,7 @@ fn blocks_on_failure(cluster: &Cluster, rsc: ResourceIx, history: &[Entry]) -> b
     })
 }
 
-/// A resource's history on a node, as recorded.
+/// Returns a resource's history entries on a node, as recorded in the CIB.
 pub(crate) fn entries(cluster: &Cluster, node: &str, resource: &str) -> Vec<Entry> {
     let Some(status) = cluster.document.child("status") else { return Vec::new() };
     status
@@ -154,8 +155,8 @@ pub(crate) fn entries(cluster: &Cluster, node: &str, resource: &str) -> Vec<Entr
         .collect()
 }
 
-/// Tells whether the resource (or its whole anonymous clone, which is returned) must leave the
-/// node because it has failed too often there.
+/// Checks whether a resource has reached its `migration-threshold` on a node. If so, returns the
+/// resource to ban, which is the whole clone for an anonymous instance.
 pub(crate) fn threshold_reached(
     cluster: &mut Cluster,
     rsc: ResourceIx,
@@ -173,7 +174,7 @@ pub(crate) fn threshold_reached(
     Some(if anonymous { cluster.uppermost(rsc, false) } else { rsc })
 }
 
-/// Tells whether a failure has expired; plans the clearing of its fail count where that is due.
+/// Returns `true` if a failure has expired. Also schedules clearing the fail count if that is due.
 pub(crate) fn expired(
     unpacked: &mut Unpacked,
     rsc: ResourceIx,
@@ -182,7 +183,7 @@ pub(crate) fn expired(
 ) -> bool {
     let Unpacked { cluster, book, .. } = unpacked;
     if entry.status == exec::NOT_INSTALLED {
-        // must be cleaned up by a person
+        // A missing agent never expires and must be cleaned up manually.
         return false;
     }
     let is_last_failure = entry.is_last_failure();
@@ -241,7 +242,8 @@ pub(crate) fn expired(
     expired
 }
 
-/// A failed monitor of a connection that will be made again counts until the node was fenced.
+/// Returns `true` for a failed monitor of a connection with a reconnect interval whose node has not
+/// been fenced yet. Such a failure must not expire.
 fn counts_in_spite_of_timeout(cluster: &Cluster, rsc: ResourceIx, entry: &Entry) -> bool {
     if cluster[rsc].reconnect_ms == 0
         || !cluster.properties.fencing

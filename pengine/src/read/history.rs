@@ -1,4 +1,5 @@
-//! Plays back what ran where: per resource and node, entries in the order of their calls.
+//! Replays the operation history of each resource on each node, in call order, to determine its
+//! current state.
 
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ use crate::state::cluster::{Cluster, Resource};
 use crate::state::ledger::Cause;
 use crate::state::operation::OnFail;
 
-/// Reads one node's history.
+/// Unpacks the histories of all resources on one node.
 pub(crate) fn unpack_node(unpacked: &mut Unpacked, node: NodeIx, state: &Element) {
     let Some(resources) = state.at(&["lrm", "lrm_resources"]) else { return };
     let mut removed_fillers = Vec::new();
@@ -37,7 +38,7 @@ pub(crate) fn unpack_node(unpacked: &mut Unpacked, node: NodeIx, state: &Element
 fn link_removed_filler(unpacked: &mut Unpacked, filler: ResourceIx) {
     let cluster = &mut unpacked.cluster;
     let name = cluster[filler].meta.get("container").cloned();
-    // (a clone's instances have numbers: the first one stands for all)
+    // If the container is cloned, use its first instance.
     let container = name.and_then(|name| {
         let by_id = &cluster.resource_by_id;
         by_id.get(&name).or_else(|| by_id.get(&format!("{name}:0"))).copied()
@@ -68,7 +69,7 @@ fn unpack_resource(unpacked: &mut Unpacked, node: NodeIx, element: &Element) -> 
     let mut playback = crate::read::playback::Playback::new(rsc, node);
     for entry in &entries {
         let void = playback.play(unpacked, entry);
-        // of several entries of one monitor the oldest says how it was configured
+        // If a monitor has several entries, the oldest one records how it was configured.
         let is_same = |other: &&Entry| other.key() == entry.key();
         let is_oldest = entries.iter().find(is_same).is_some_and(|one| one.id() == entry.id());
         if void && entry.interval_ms > 0 && is_oldest {
@@ -105,13 +106,14 @@ fn shutdown_lock(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, element
     cluster[rsc].lock_time = lock;
 }
 
-/// Has the history that holds a lock erased.
+/// Schedules the deletion of a resource's history on a node, which removes its shutdown lock.
 pub(crate) fn forget_lock(cluster: &mut Cluster, book: &mut Book, rsc: ResourceIx, node: NodeIx) {
     let action = book.simple(cluster, rsc, task::LRM_DELETE, Some(node), false);
     book[action].meta.insert("on-fail", "ignore");
 }
 
-/// Where the resource was last started and stopped, as positions in its sorted history.
+/// Returns the positions of the last start and the last successful stop in a sorted history, or -1
+/// for none. Without a start, an entry that implies one is used.
 pub(crate) fn active_span(entries: &[Entry]) -> (i64, i64) {
     let (mut start, mut stop) = (-1, -1);
     let (mut implied_monitor, mut implied_role) = (-1, -1);
@@ -132,7 +134,7 @@ pub(crate) fn active_span(entries: &[Entry]) -> (i64, i64) {
     (start, stop)
 }
 
-/// Notes recurring operations that go on as optional actions.
+/// Creates optional actions for the recurring operations that are already running.
 fn recurring(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, entries: &[Entry]) {
     let Unpacked { cluster, book, .. } = unpacked;
     if !cluster[node].online {
@@ -152,10 +154,10 @@ fn recurring(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, entries: &[
     }
 }
 
-/// Draws the conclusions once all of a resource's entries on a node are played back.
+/// Updates a resource's state after all its history entries on a node have been replayed.
 fn conclude(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnFail) {
     let Unpacked { cluster, book, .. } = unpacked;
-    // when all that was recorded has expired, nothing is known
+    // If all entries have expired, the resource's state on this node stays unknown.
     let mut at = (cluster[rsc].role != Role::Unknown).then_some(rsc);
     while let Some(one) = at {
         if !cluster[one].known_on.contains(&node) {
@@ -167,7 +169,7 @@ fn conclude(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnF
         at = cluster[one].parent;
     }
     if cluster[node].left_running {
-        // the node is healthy and is not fenced, so the resource stays where it is
+        // The node is healthy and will not be fenced, so leave the resource in place.
         cluster[rsc].managed = false;
     }
     if cluster[rsc].role > Role::Stopped
@@ -186,7 +188,7 @@ fn conclude(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnF
             if let Some(connection) = cluster[node].connection.filter(|_| cluster[node].remote)
                 && !cluster[connection].failed
             {
-                // fenced only if the connection can't be made from elsewhere
+                // The node is fenced only if its connection cannot be re-established elsewhere.
                 cluster[node].unseen = true;
                 reason = format!(
                     "{} is active there (fencing will be revoked if remote connection can be re-established elsewhere)",
@@ -229,7 +231,8 @@ fn conclude(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnF
             }
         }
     } else if cluster[rsc].history_name.as_deref().is_some_and(|name| name.contains(':')) {
-        // histories with instance numbers: a stopped instance would look like a leftover
+        // Drop a history id with an instance number, or the stopped instance would look like an
+        // orphan.
         cluster[rsc].history_name = None;
     } else {
         for stop in book.matching(rsc, Key::once(task::STOP), Some(node)) {
@@ -325,7 +328,7 @@ fn handle_failure(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fai
     }
 }
 
-/// Notes that a resource, and what it is in, is active on a node.
+/// Records that a resource and its ancestors are active on a node.
 pub(crate) fn add_running(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, failed: bool) {
     let mut at = Some((rsc, failed));
     while let Some((one, failed)) = at {
@@ -351,7 +354,8 @@ pub(crate) fn add_running(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx
                 if !cluster[node].online {
                     break;
                 }
-                // (once more for each unmanaged member: a clone places instances with fewer of them first)
+                // The node is deliberately added once per unmanaged member, because instances with
+                // fewer entries are assigned first.
                 cluster[above].running_on.push(node);
                 parent = cluster[above].parent;
             }
@@ -389,14 +393,14 @@ fn multiply_active(unpacked: &mut Unpacked, rsc: ResourceIx) {
     }
 }
 
-/// Finds the resource that a history's name means on a node.
+/// Finds the resource that a history id refers to on a node.
 fn find(unpacked: &mut Unpacked, node: NodeIx, id: &str) -> Option<ResourceIx> {
     let cluster = &unpacked.cluster;
     let mut rsc = cluster.resource_by_id.get(id).copied();
     let clone;
     match rsc {
         None => {
-            // an instance's number may be missing, or be too high
+            // The id may belong to a clone instance whose number is missing or out of range.
             let base = id.rsplit_once(':').map_or(id, |(base, number)| {
                 if number.bytes().all(|b| b.is_ascii_digit()) { base } else { id }
             });
@@ -441,7 +445,7 @@ fn bundled(cluster: &Cluster, clone: ResourceIx, node: NodeIx) -> Option<Resourc
         .and_then(|replica| replica.child)
 }
 
-/// The member of an instance that has a base name.
+/// Returns the resource in a clone instance whose id, without the instance number, is `base`.
 pub(crate) fn member_named(
     cluster: &Cluster,
     instance: ResourceIx,
@@ -450,7 +454,8 @@ pub(crate) fn member_named(
     cluster.family(instance).into_iter().find(|m| base_name(&cluster[*m].id) == base)
 }
 
-/// Chooses the instance of an anonymous clone that a node's history entry is about.
+/// Chooses the instance of an anonymous clone that a node's history belongs to. Creates an orphan
+/// instance if none is suitable.
 fn anonymous(
     unpacked: &mut Unpacked,
     node: NodeIx,
@@ -470,7 +475,8 @@ fn anonymous(
                 rsc = Some(member);
                 break;
             }
-            // a second entry of the same clone on this node
+            // This is a second history for the same clone on this node, so it needs an orphan
+            // instance.
             skip_inactive = true;
         } else if locations.is_empty()
             && !skip_inactive
@@ -506,12 +512,12 @@ fn anonymous(
     member_named(cluster, instance, base)
 }
 
-/// A clone with one instance for each node, no more and no less.
+/// Returns `true` if a clone has exactly as many instances as there are nodes.
 fn universal(cluster: &Cluster, clone: ResourceIx) -> bool {
     cluster[clone].clone_info().is_some_and(|info| info.max == cluster.nodes.len())
 }
 
-/// Makes a resource that is in the history only.
+/// Creates an orphan resource for a history whose resource is no longer configured.
 fn removed_resource(unpacked: &mut Unpacked, element: &Element) -> Option<ResourceIx> {
     let id = element.id()?;
     let mut xml = Element::new("primitive").with("id", id);

@@ -1,8 +1,8 @@
-//! Migrations that were cut short: what is active where after a `migrate_to` or `migrate_from`.
+//! Determines where a resource is active after an interrupted live migration.
 //!
-//! A whole migration is a `migrate_to` on the source, a `migrate_from` on the target and a stop on
-//! the source. Without the second it is partial, without the third dangling. Each node's history
-//! may have been cleaned up at any point of it.
+//! A complete migration consists of `migrate_to` on the source, `migrate_from` on the target, and a
+//! stop on the source. It is *partial* without the `migrate_from`, and *dangling* without the stop.
+//! Either node's history may have been cleaned up at any point.
 
 use std::cmp::Ordering;
 
@@ -16,9 +16,9 @@ use crate::read::history::add_running;
 use crate::read::unpacked::Unpacked;
 use crate::state::cluster::Cluster;
 
-/// A migration that an entry is about.
+/// The live migration that a history entry belongs to.
 struct Migration {
-    /// The resource's name in histories.
+    /// The resource's id in operation histories.
     id: String,
     source: String,
     target: String,
@@ -33,7 +33,7 @@ impl Migration {
         })
     }
 
-    /// The `migrate_from` on the target.
+    /// Returns the `migrate_from` entry on the target.
     fn arrival(&self, cluster: &Cluster) -> Option<Entry> {
         entries(cluster, &self.target, &self.id).into_iter().find(|entry| {
             entry.task == Some(task::MIGRATE_FROM)
@@ -41,7 +41,7 @@ impl Migration {
         })
     }
 
-    /// The successful `migrate_to` on the source.
+    /// Returns the `migrate_to` entry on the source, if it succeeded.
     fn departure(&self, cluster: &Cluster) -> Option<Entry> {
         let entry = entries(cluster, &self.source, &self.id).into_iter().find(|entry| {
             entry.task == Some(task::MIGRATE_TO)
@@ -50,13 +50,13 @@ impl Migration {
         succeeded(&entry).then_some(entry)
     }
 
-    /// Tells whether nothing is known about the resource on a node, so that it will be probed.
+    /// Returns `true` if the resource's state on a node is unknown, so that it will be probed.
     fn unknown_on(&self, cluster: &Cluster, node: &str) -> bool {
         const UNKNOWN: i32 = 193;
         entries(cluster, node, &self.id).iter().all(|entry| entry.rc == UNKNOWN)
     }
 
-    /// Tells whether the resource was acted upon on a node after an entry.
+    /// Returns `true` if a node has a start, stop or migration that is newer than `entry`.
     fn acted_after(&self, cluster: &Cluster, node: &str, entry: &Entry, same_node: bool) -> bool {
         entries(cluster, node, &self.id).iter().any(|other| {
             matches!(
@@ -66,7 +66,7 @@ impl Migration {
         })
     }
 
-    /// Tells whether a monitor found nothing running on a node after an entry.
+    /// Returns `true` if a monitor that is newer than `entry` found the resource stopped on a node.
     fn stopped_after(&self, cluster: &Cluster, node: &str, entry: &Entry, same_node: bool) -> bool {
         entries(cluster, node, &self.id)
             .iter()
@@ -78,7 +78,7 @@ impl Migration {
             })
     }
 
-    /// Tells whether a node has something newer to say than the migration.
+    /// Returns `true` if a node's history has state that is newer than the migration.
     fn newer_state(
         &self,
         cluster: &Cluster,
@@ -86,7 +86,7 @@ impl Migration {
         departure: Option<&Entry>,
         arrival: Option<&Entry>,
     ) -> bool {
-        // the event of the same node is better to compare with: its call numbers are of one kind
+        // Prefer the entry from the same node, because call ids are comparable only within a node.
         let (entry, same_node) = if node == self.source {
             departure.map_or((arrival, false), |entry| (Some(entry), true))
         } else {
@@ -107,7 +107,7 @@ fn online(cluster: &Cluster, name: &str) -> Option<NodeIx> {
     cluster.find_node(None, Some(name)).filter(|node| cluster[*node].online)
 }
 
-/// It may run on either side, so it is to be recovered, by a stop and a start.
+/// Marks a resource for recovery by stop and start, because it may be active on either node.
 fn recover(cluster: &mut Cluster, rsc: ResourceIx) {
     let one = &mut cluster[rsc];
     one.failed = true;
@@ -115,7 +115,7 @@ fn recover(cluster: &mut Cluster, rsc: ResourceIx) {
     one.allow_migrate = false;
 }
 
-/// A successful `migrate_to` on the source.
+/// Handles a successful `migrate_to` on the source.
 pub(crate) fn after_migrate_to(
     unpacked: &mut Unpacked,
     rsc: ResourceIx,
@@ -135,13 +135,14 @@ pub(crate) fn after_migrate_to(
         return;
     }
     if arrival.as_ref().is_some_and(succeeded) {
-        // it runs on the target; the source keeps something to stop
+        // The migration is dangling. The resource runs on the target and still needs a stop on the
+        // source.
         let one = &mut cluster[rsc];
         one.role = Role::Stopped;
         one.dangling_migrations.insert(0, node);
         return;
     }
-    // clones don't migrate, so the role is never promoted
+    // Clones do not migrate, so the role is never promoted.
     cluster[rsc].role = Role::Started;
     let online_target = online(cluster, &migration.target);
     let active_on = online_target.filter(|_| !target_newer);
@@ -152,7 +153,8 @@ pub(crate) fn after_migrate_to(
         }
         return;
     }
-    // the second half is under way, was forgotten, or is still to come
+    // The `migrate_from` is pending, was cleaned up, or has not run yet. If the target's state is
+    // unknown, a probe will determine it.
     if online_target.is_some() && migration.unknown_on(cluster, &migration.target) {
         return;
     }
@@ -168,7 +170,7 @@ pub(crate) fn after_migrate_to(
     }
 }
 
-/// A failed `migrate_to` on the source: it may have arrived all the same.
+/// Handles a failed `migrate_to` on the source. The resource may still have reached the target.
 pub(crate) fn after_failed_migrate_to(
     unpacked: &mut Unpacked,
     rsc: ResourceIx,
@@ -187,12 +189,12 @@ pub(crate) fn after_failed_migrate_to(
             add_running(unpacked, rsc, target, false);
         }
     } else if !migration.acted_after(cluster, &migration.source, entry, true) {
-        // the target has newer state, but this matters for the source
+        // The target's state is newer or unknown, but the source still needs a stop.
         cluster[rsc].dangling_migrations.insert(0, node);
     }
 }
 
-/// A failed `migrate_from` on the target: it may still be on the source.
+/// Handles a failed `migrate_from` on the target. The resource may still be active on the source.
 pub(crate) fn after_failed_migrate_from(unpacked: &mut Unpacked, rsc: ResourceIx, entry: &Entry) {
     let cluster = &mut unpacked.cluster;
     let Some(migration) = Migration::of(cluster, rsc, entry) else { return };

@@ -1,4 +1,4 @@
-//! Phase 1: reads the configuration and the status section as nodes and resources.
+//! Phase 1: unpacks the configuration and the status section into nodes and resources.
 
 pub(crate) mod bundle_recipe;
 pub(crate) mod bundle_unpack;

@@ -1,4 +1,4 @@
-//! Which nodes are here, and in which state: the status section's node entries.
+//! Determines the state of each node from the `node_state` entries of the status section.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::basics::values;
 use crate::read::unpacked::Unpacked;
 use crate::state::cluster::{Cluster, QuorumPolicy};
 
-/// Reads the whole status section.
+/// Unpacks the whole status section.
 pub(crate) fn unpack(unpacked: &mut Unpacked) {
     crate::read::unpacked::tickets(&mut unpacked.cluster);
     if let Some(dc) = unpacked.cluster.document.get("dc-uuid") {
@@ -80,9 +80,9 @@ fn transient(cluster: &mut Cluster, node: NodeIx, state: &Element) {
         );
         pairs::collect(transient, "utilization", &context, None, &mut capacity, &mut next);
     }
-    // what holds until the next start wins over what is configured for good
+    // Transient attributes override permanent ones.
     cluster[node].attributes.extend(attributes);
-    // but a capacity only adds to those that are configured
+    // A transient capacity never overrides a configured one.
     for (name, amount) in crate::read::unpacked::amounts(&capacity) {
         cluster[node].utilization.entry(name).or_insert(amount);
     }
@@ -119,12 +119,13 @@ fn node_state(unpacked: &mut Unpacked, state: &Element) {
     }
 }
 
-/// A shutdown was asked for.
+/// Returns `true` if a shutdown of the node has been requested.
 pub(crate) fn shutdown_requested(cluster: &Cluster, node: NodeIx) -> bool {
     cluster.attribute(node, "shutdown").is_some_and(|text| !text.is_empty() && text != "0")
 }
 
-/// A moment since when something holds: 0 = does not, 1 = does, since when is unknown.
+/// Parses a value that is either a boolean or a timestamp. Returns 0 for false, 1 for true without
+/// a time, and the timestamp otherwise.
 fn since(text: Option<&str>) -> i64 {
     match text {
         None => 0,
@@ -147,7 +148,7 @@ fn online(unpacked: &mut Unpacked, node: NodeIx, state: &Element) {
         cluster[node].online = false;
         return;
     }
-    // an entry without it was made before the node was ever seen
+    // A missing `in_ccm` means that the node has never been seen.
     let member = state.get("in_ccm").map_or(-1, |text| since(Some(text)));
     let controller = match state.get("crmd") {
         Some("online") => 1,
@@ -162,7 +163,7 @@ fn online(unpacked: &mut Unpacked, node: NodeIx, state: &Element) {
     let cluster = &mut unpacked.cluster;
     cluster[node].online = online;
     if !online || cluster[node].shutdown {
-        // it can't run anything, whatever is preferred
+        // The node cannot run resources, regardless of any preference.
         cluster[node].score = model::Score::MINUS_INFINITY;
     }
     if cluster[node].unclean {
@@ -210,7 +211,7 @@ fn online_with_fencing(
     };
     let mut online = member > 0;
     if cluster[node].shutdown {
-        // a dead peer can't be shut down
+        // A node that is shutting down counts as online only while its controller is running.
         online = controller > 0;
     } else if member < 0 {
         book.fence_node(cluster, node, "peer has not been seen by the cluster", false);
@@ -258,7 +259,8 @@ fn pending_too_long(cluster: &mut Cluster, member: i64, controller: i64) -> bool
     false
 }
 
-/// Reads histories that can be read now; tells whether any was.
+/// Unpacks the history of each node that is ready for it, or of every remaining node if `all` is
+/// set. Returns `true` if any history was unpacked.
 fn histories(unpacked: &mut Unpacked, status: &Element, all: bool) -> bool {
     let mut any = false;
     for state in status.children_named("node_state") {
@@ -320,7 +322,7 @@ fn remote_attributes(cluster: &mut Cluster, node: NodeIx, state: &Element) {
     }
 }
 
-/// Works out whether a remote node is up from its connection.
+/// Derives a remote node's online state from its connection resource.
 pub(crate) fn remote_online(cluster: &mut Cluster, node: NodeIx) {
     let Some(connection) = cluster[node].connection else {
         cluster[node].online = false;

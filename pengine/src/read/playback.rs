@@ -1,4 +1,4 @@
-//! What each history entry tells: roles, failures, bans, fail counts.
+//! Interprets individual history entries, deriving roles, failures and bans.
 
 use model::Score;
 
@@ -17,14 +17,14 @@ use crate::state::failed_operation::FailedOperation;
 use crate::state::ledger::Cause;
 use crate::state::operation::{self, OnFail};
 
-/// The state of one resource's playback on one node.
+/// The state of replaying one resource's history on one node.
 #[derive(Debug)]
 pub(crate) struct Playback {
     rsc: ResourceIx,
     node: NodeIx,
-    /// What the failures so far lead to.
+    /// The most severe `on-fail` handling among the failures replayed so far.
     pub(crate) on_fail: OnFail,
-    /// The last failure so far.
+    /// The most recent failure replayed so far.
     last_failure: Option<Failure>,
 }
 
@@ -40,12 +40,12 @@ impl Playback {
         Self { rsc, node, on_fail: OnFail::Ignore, last_failure: None }
     }
 
-    /// Plays one entry; tells whether it is a failure that does not count any more.
+    /// Replays one entry. Returns `true` if it is an expired failure and was ignored.
     pub(crate) fn play(&mut self, unpacked: &mut Unpacked, entry: &Entry) -> bool {
         if entry.status < exec::UNKNOWN || entry.status > exec::MAX {
             return false;
         }
-        // a cancelled operation tells nothing, whatever it had found before
+        // A cancelled operation is ignored, regardless of its earlier result.
         if entry.status == exec::CANCELLED || !tells_role(entry) {
             return false;
         }
@@ -55,18 +55,19 @@ impl Playback {
         let expired = fail_count::expired(unpacked, rsc, self.node, &entry);
         let masked = unpacked.cluster.bundle_of(rsc).is_none() && masked_probe(&entry);
         if expired && masked {
-            // to be looked for again
+            // Ignore the expired result, so that the resource is probed again.
             return true;
         }
         self.remap(unpacked, &mut entry, expired);
         let host = &unpacked.cluster[self.node];
-        // a monitor that may have gone on failing is forgiven only where it can begin anew
+        // An expired monitor failure is ignored only on a healthy node, where the monitor can be
+        // restarted.
         let anew = entry.interval_ms == 0 || (host.online && !host.unclean);
         if expired && anew && entry.status != exec::DONE {
             return true;
         }
         if masked {
-            // nothing runs there, and nothing can
+            // The resource is not running on this node and cannot run there.
             self.apply(unpacked, &entry, rc::NOT_RUNNING);
             self.record(unpacked, reported);
             self.ban_here(unpacked, Cause::HardError);
@@ -76,7 +77,7 @@ impl Playback {
         false
     }
 
-    /// Takes an entry for what it says.
+    /// Applies an entry according to its execution status.
     fn take(&mut self, unpacked: &mut Unpacked, entry: &Entry) {
         match entry.status {
             exec::PENDING => self.pending(unpacked, entry),
@@ -110,7 +111,7 @@ impl Playback {
         if on_fail == OnFail::Ignore
             || (on_fail == OnFail::RestartContainer && entry.task == Some(task::STOP))
         {
-            // pretend that it went as planned
+            // Treat the operation as successful.
             self.apply(unpacked, entry, entry.expected());
             unpacked.cluster[self.rsc].failure_ignored = true;
             self.record(unpacked, entry);
@@ -131,7 +132,8 @@ impl Playback {
         }
     }
 
-    /// What bans are about: the whole anonymous clone, else the resource.
+    /// Returns the resource to ban after a failure: the whole clone for an anonymous instance, and
+    /// the resource itself otherwise.
     fn banned_as(&self, cluster: &Cluster) -> ResourceIx {
         if cluster[self.rsc].unique { self.rsc } else { cluster.uppermost(self.rsc, false) }
     }
@@ -158,10 +160,11 @@ impl Playback {
         (on_fail, operation::role_after_failure(cluster, self.rsc, entry.task, on_fail))
     }
 
-    /// Turns an exit status into what it means given what was expected.
+    /// Rewrites an entry's execution status and exit code according to the expected result.
     fn remap(&mut self, unpacked: &mut Unpacked, entry: &mut Entry, expired: bool) {
         let rsc = self.rsc;
-        // what works, but not for long, is active; a stop must not find that
+        // A degraded resource counts as active, but a degraded result from a stop remains a
+        // failure.
         let meaning = match entry.rc {
             rc::DEGRADED if entry.task != Some(task::STOP) => Some(rc::OK),
             rc::DEGRADED_PROMOTED => Some(rc::PROMOTED),
@@ -181,7 +184,8 @@ impl Playback {
         }
         let expected = entry.expected();
         let probe = entry.is_probe();
-        // (of what no result is known to be expected, in a key that can't be read, none is right)
+        // If the transition key is unreadable, no result is expected and every exit code is a
+        // mismatch.
         entry.status = if entry.rc == expected { exec::DONE } else { exec::ERROR };
         match entry.rc {
             rc::OK => {
@@ -229,8 +233,8 @@ impl Playback {
         }
     }
 
-    /// Tells whether an operation has failed since the entry said that it was pending. The entry was left over
-    /// then, because results of monitors that were stopped in the meantime are not recorded.
+    /// Returns `true` if a pending entry is stale because the same operation has failed since. Such
+    /// entries remain because the results of cancelled monitors are not recorded.
     fn has_failed_since(&self, entry: &Entry) -> bool {
         self.last_failure.as_ref().is_some_and(|failure| {
             failure.key == entry.key() && failure.last_change >= entry.last_change
@@ -250,7 +254,8 @@ impl Playback {
             }
             Some(task::PROMOTE) => cluster[rsc].role = Role::Promoted,
             Some(task::MIGRATE_TO) if cluster[node].unclean => {
-                // the node it leaves is about to be fenced: the other end can't go on
+                // The source node is about to be fenced, so the resource must be stopped on the
+                // target.
                 let target = entry.xml.get("migrate_target").map(str::to_owned);
                 if let Some(target) = target.and_then(|name| cluster.find_node(None, Some(&name))) {
                     unpacked.book.simple(cluster, rsc, task::STOP, Some(target), false);
@@ -261,7 +266,7 @@ impl Playback {
         let cluster = &mut unpacked.cluster;
         if cluster[rsc].pending_task.is_none() {
             if entry.is_probe() {
-                // pending probes are not shown
+                // Pending probes are not displayed.
             } else {
                 cluster[rsc].pending_task = Some(entry.task_name().into());
                 cluster[rsc].pending_node = Some(node);
@@ -275,7 +280,7 @@ impl Playback {
             if cluster[top].promotable() { Role::Unpromoted } else { Role::Started };
     }
 
-    /// Applies what an operation did, given an exit status.
+    /// Updates the resource's role for a completed operation with the exit code `exit`.
     fn apply(&mut self, unpacked: &mut Unpacked, entry: &Entry, exit: i32) {
         let rsc = self.rsc;
         let cluster = &mut unpacked.cluster;
@@ -390,7 +395,7 @@ impl Playback {
                 } else if entry.rc == rc::NOT_RUNNING {
                     one.role = Role::Stopped;
                 } else {
-                    // being stopped is part of the recovery anyway
+                    // Assume that the resource is unpromoted, because recovery stops it anyway.
                     one.role = Role::Unpromoted;
                 }
             }
@@ -413,7 +418,8 @@ impl Playback {
                 top = clone;
             }
             let cause = Cause::BuiltIn("failure with on-fail=stop");
-            // also where no constraint has allowed it yet; instances heed their clone
+            // Also ban the nodes that no constraint has allowed yet. Instances respect the scores
+            // of their clone.
             unpacked.locate_itself_everywhere(top, Score::MINUS_INFINITY, cause);
         }
     }
@@ -452,8 +458,8 @@ impl Playback {
     }
 }
 
-/// Tells whether an operation leaves a resource in a certain role, or finds it there. A cancellation, a reload and the
-/// like don't, however they ended.
+/// Returns `true` if an operation sets or observes a resource's role. Operations such as cancel and
+/// reload never do.
 fn tells_role(entry: &Entry) -> bool {
     matches!(
         entry.task,
@@ -469,7 +475,8 @@ fn tells_role(entry: &Entry) -> bool {
     ) || entry.task_name() == "asyncmon"
 }
 
-/// A probe that could not run because agent or daemon are missing: nothing is running.
+/// Returns `true` for a probe that failed because software is missing or a parameter is invalid on
+/// the node. Such a failure is treated as "not running".
 fn masked_probe(entry: &Entry) -> bool {
     entry.is_probe()
         && (entry.status == exec::NOT_INSTALLED

@@ -1,4 +1,4 @@
-//! Remote and guest nodes: the nodes that resources make.
+//! Creates remote and guest nodes from the resources that define them.
 
 use std::sync::Arc;
 
@@ -8,8 +8,8 @@ use crate::basics::index::NodeIx;
 use crate::basics::rules::{Context, Pairs};
 use crate::state::cluster::{Cluster, Node};
 
-/// The meta-attributes of an element as they are written, the last of a name: what makes a node
-/// depends neither on rules nor on scores.
+/// Returns an element's meta-attributes, ignoring rules and scores, which must not affect whether a
+/// node exists. The last value of a name wins.
 fn meta(document: &Element, element: &Element) -> Pairs {
     let context = Context { document: Some(document), ..Context::default() };
     let sets = element.children_named("meta_attributes").filter_map(|set| context.resolve(set));
@@ -18,7 +18,7 @@ fn meta(document: &Element, element: &Element) -> Pairs {
         .collect()
 }
 
-/// The primitives of a document that may make nodes: outside and in groups.
+/// Returns the top-level and grouped primitives, which are the only ones that can define nodes.
 fn primitives(document: &Element) -> Vec<&Element> {
     let Some(resources) = document.at(&["configuration", "resources"]) else { return Vec::new() };
     let mut found = Vec::new();
@@ -32,7 +32,7 @@ fn primitives(document: &Element) -> Vec<&Element> {
     found
 }
 
-/// Adds the implicit connection resources of guest nodes to a document.
+/// Returns a copy of the CIB with the implicit connection resources of guest nodes added.
 pub(crate) fn with_connections(document: &Element) -> Element {
     let mut connections = Vec::new();
     for primitive in primitives(document) {
@@ -60,7 +60,7 @@ pub(crate) fn with_connections(document: &Element) -> Element {
     document
 }
 
-/// Builds a connection resource.
+/// Builds the `ocf:pacemaker:remote` primitive for a guest or bundle node.
 pub(crate) fn connection(name: &str, container: &str, meta: &Pairs) -> Element {
     let pair = |id: String, name: &str, value: &str| {
         Element::new("nvpair").with("id", id).with("name", name).with("value", value)
@@ -108,7 +108,7 @@ pub(crate) fn connection(name: &str, container: &str, meta: &Pairs) -> Element {
     connection
 }
 
-/// Adds the nodes of remote connections and guests.
+/// Adds a node for each remote or guest connection resource.
 pub(crate) fn add_nodes(cluster: &mut Cluster) {
     let document = Arc::clone(&cluster.document);
     for primitive in primitives(&document) {
@@ -126,7 +126,7 @@ pub(crate) fn add_nodes(cluster: &mut Cluster) {
     }
 }
 
-/// Adds a remote node unless there is one of that name or id, and returns it.
+/// Returns the node with the given name or id, adding a remote node if there is none.
 pub(crate) fn add_node(cluster: &mut Cluster, name: &str) -> NodeIx {
     let known = cluster.find_node(None, Some(name)).or_else(|| cluster.find_node(Some(name), None));
     if let Some(known) = known {
@@ -143,7 +143,7 @@ pub(crate) fn add_node(cluster: &mut Cluster, name: &str) -> NodeIx {
     cluster.add_node(node)
 }
 
-/// Connects remote nodes with their connection resources, and those with their containers.
+/// Links remote nodes to their connection resources, and resources to their containers.
 pub(crate) fn link(cluster: &mut Cluster) {
     for position in 0..cluster.resources.len() {
         let index = crate::basics::index::ResourceIx::at(position);
@@ -162,7 +162,7 @@ pub(crate) fn link(cluster: &mut Cluster) {
             .get("container")
             .and_then(|name| cluster.resource_by_id.get(name))
             .copied();
-        // (of a group, each member but the container itself)
+        // A group's `container` attribute applies to each member except the container itself.
         let is_filler = cluster[index].is_primitive() && cluster[index].container.is_none();
         if let Some(container) = container.filter(|container| is_filler && *container != index) {
             cluster[index].container = Some(container);
@@ -178,8 +178,8 @@ pub(crate) fn link(cluster: &mut Cluster) {
             let kind = if guest { "container" } else { "remote" };
             cluster[node].attributes.insert("#kind".into(), kind.into());
             if !guest {
-                // like any node it is not trusted before it was seen; an entry without connection
-                // is only a leftover
+                // Like a cluster node, a remote node is subject to startup fencing until it has
+                // been seen. A stale entry without a connection is not.
                 let properties = &cluster.properties;
                 cluster[node].unclean = properties.fencing && properties.startup_fencing;
                 cluster[node].unseen = true;

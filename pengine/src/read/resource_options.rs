@@ -1,4 +1,4 @@
-//! What the meta-attributes of a resource say.
+//! Interprets the meta-attributes of resources.
 
 use crate::basics::pairs;
 use crate::basics::rules::{Context, Pairs};
@@ -7,7 +7,8 @@ use crate::read::unpacked::{Unpacked, amounts};
 use crate::state::cluster::{MultipleActive, QuorumPolicy, Requires, Resource};
 
 impl Unpacked {
-    /// The meta-attributes of a resource, and when they change next.
+    /// Returns a resource's effective meta-attributes and the next time at which a rule may change
+    /// them.
     pub(crate) fn meta_of(&self, rsc: &Resource) -> (Pairs, Option<i64>) {
         let context = Context { resource: Some(&rsc.xml), ..self.cluster.context() };
         let mut meta = Pairs::new();
@@ -26,11 +27,11 @@ impl Unpacked {
         (meta, next)
     }
 
-    /// Turns meta-attributes into fields.
+    /// Sets a resource's fields from its meta-attributes.
     pub(crate) fn interpret(&mut self, rsc: &mut Resource) {
         let properties = &self.cluster.properties;
         let is_clone = rsc.is_clone();
-        // instances stay where they are if nothing speaks against it; the clone as a whole does not mind
+        // Clone instances inherit a default stickiness of 1. It does not apply to the clone itself.
         let for_instances = is_clone && !rsc.meta.contains_key("resource-stickiness");
         if for_instances {
             rsc.meta.insert("resource-stickiness".into(), "1".into());
@@ -53,7 +54,8 @@ impl Unpacked {
         rsc.allow_migrate = if is_clone || rsc.is_group() {
             false
         } else {
-            // a remote node's connection can move without disturbing what runs there
+            // A remote connection migrates by default, because that does not disturb the resources
+            // on its node.
             let remote = rsc.is_remote && text("container").is_none();
             text("allow-migrate").map_or(remote, |t| values::truth(Some(t)))
         };
@@ -115,7 +117,7 @@ impl Unpacked {
             Some("nothing") => Requires::Nothing,
             Some("quorum") => Requires::Quorum,
             Some("fencing") => Requires::Fencing,
-            // devices are what others are unfenced with
+            // A fence device cannot require unfencing, because it performs the unfencing.
             Some("unfencing") if rsc.fence_device || !properties.fencing => Requires::Quorum,
             Some("unfencing") => Requires::Unfencing,
             _ if rsc.fence_device || rsc.is_remote => Requires::Quorum,
@@ -127,7 +129,8 @@ impl Unpacked {
     }
 }
 
-/// Tells whether a clone's instances differ; if nothing is said, several on one node must.
+/// Returns a clone's `globally-unique` setting, which defaults to `true` if `clone-node-max` is
+/// greater than 1.
 fn unique_instances(meta: &Pairs) -> bool {
     match meta.get("globally-unique") {
         Some(text) => values::truth(Some(text)),

@@ -1,4 +1,4 @@
-//! What is known once the document has been read, and how single things of it are read.
+//! The result of unpacking the CIB, and helpers for reading individual values.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::state::action::Book;
 use crate::state::cluster::{Cluster, Node, Ticket};
 use crate::state::ledger::{Cause, Cell, Scores};
 
-/// The first phase: what the document says is configured and running.
+/// The output of phase 1: the configured nodes and resources and their current state.
 #[derive(Debug)]
 pub(crate) struct Unpacked {
     pub(crate) cluster: Cluster,
@@ -21,8 +21,8 @@ pub(crate) struct Unpacked {
     pub(crate) scores: Scores,
 }
 
-/// Adds a score to a resource and to all that is in it; a node that was no candidate begins with
-/// its own score.
+/// Adds a score on a node to a resource and its descendants. If the node was not allowed before,
+/// the node's own score is added first.
 pub(crate) fn add_score(
     cluster: &Cluster,
     scores: &mut Scores,
@@ -36,7 +36,7 @@ pub(crate) fn add_score(
     }
 }
 
-/// As `add_score`, for the resource itself only.
+/// Like `add_score`, but does not affect the resource's descendants.
 pub(crate) fn add_own_score(
     cluster: &Cluster,
     scores: &mut Scores,
@@ -55,7 +55,7 @@ pub(crate) fn add_own_score(
     scores.add(rsc, node, score, cause);
 }
 
-/// The role that `target-role` asks for, if it limits anything.
+/// Returns a resource's `target-role`, or `None` if it imposes no restriction.
 pub(crate) fn target_role(cluster: &Cluster, index: ResourceIx) -> Option<Role> {
     let text = cluster[index].meta.get("target-role")?;
     if text.eq_ignore_ascii_case("started") || text.eq_ignore_ascii_case("default") {
@@ -65,7 +65,7 @@ pub(crate) fn target_role(cluster: &Cluster, index: ResourceIx) -> Option<Role> 
     if role > Role::Started {
         let top = cluster.uppermost(index, false);
         if cluster[top].promotable() {
-            // "promoted" is what promotable resources do by themselves
+            // `Promoted` imposes no restriction on a promotable resource.
             return (role < Role::Promoted).then_some(role);
         }
         return None;
@@ -73,13 +73,13 @@ pub(crate) fn target_role(cluster: &Cluster, index: ResourceIx) -> Option<Role> 
     Some(role)
 }
 
-/// Reads amounts of capacity.
+/// Parses utilization values. Invalid values count as 0.
 pub(crate) fn amounts(pairs: &Pairs) -> BTreeMap<String, i64> {
     pairs.iter().map(|(name, value)| (name.clone(), values::number(value).unwrap_or(0))).collect()
 }
 
-/// Adds the attributes that rules know a node by: one that is configured, or of which a state was
-/// read. A remote node that is neither has none of them yet.
+/// Returns a node's built-in attributes, such as `#uname`. A remote node receives them only once
+/// its configuration entry or its state has been read.
 pub(crate) fn special_attributes(cluster: &Cluster, node: &Node) -> Pairs {
     let dc = cluster.document.get("dc-uuid") == Some(node.id.as_str());
     let cluster_name = cluster.properties.all.get("cluster-name");
@@ -93,7 +93,7 @@ pub(crate) fn special_attributes(cluster: &Cluster, node: &Node) -> Pairs {
     all.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
 }
 
-/// Reads tickets' states.
+/// Unpacks the ticket states from the status section.
 pub(crate) fn tickets(cluster: &mut Cluster) {
     let document = Arc::clone(&cluster.document);
     let Some(tickets) = document.at(&["status", "tickets"]) else { return };

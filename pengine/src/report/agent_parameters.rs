@@ -1,4 +1,5 @@
-//! What the agent of a resource is told about one of its actions, whether or not a plan has it.
+//! Computes the parameters that an agent receives for an action, even if the action is not
+//! scheduled.
 
 use std::collections::BTreeMap;
 
@@ -14,8 +15,11 @@ use crate::place::placing::Placed;
 use crate::report::parameter_digests::primitive;
 use crate::state::decision::Record;
 
-/// Returns parameters and `CRM_meta_…` of an action of a primitive on a node, as a transition graph has them; none
-/// when the document knows no such primitive or node, or the cluster has no such action.
+/// Returns the parameters and `CRM_meta_*` values of an action, as they would appear in a
+/// transition graph.
+///
+/// `target` is the primitive's id and the node's name. `action` is the operation's name and
+/// interval in milliseconds. Returns `None` if the primitive, node or operation is unknown.
 pub fn read(
     input: &Element,
     now: WallTime,

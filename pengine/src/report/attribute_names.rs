@@ -1,10 +1,11 @@
-//! Which node attributes can change a plan. Agents set others as often as they like, and nothing follows from it.
+//! Determines which node attributes can affect a plan. Changes to other attributes need no new
+//! scheduler run.
 
 use std::collections::BTreeSet;
 
 use cib::Element;
 
-/// Attributes that mean something by themselves.
+/// The attributes that the scheduler always interprets.
 const KNOWN: [&str; 7] = [
     "maintenance",
     "probe_complete",
@@ -15,20 +16,21 @@ const KNOWN: [&str; 7] = [
     "terminate",
 ];
 
-/// How the names of such attributes begin: those about a node's health and fencing, about failures, and the scores by
-/// which agents ask for a promotion.
+/// The name prefixes of attributes that the scheduler always interprets: health and fencing
+/// attributes, failure attributes, and promotion scores.
 const BEGINNINGS: [&str; 4] = ["#", "fail-count-", "last-failure-", "master-"];
 
-/// The names that rules and constraints of a configuration read.
+/// The names of the node attributes that a configuration's rules and constraints use.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttributeNames {
     read: BTreeSet<String>,
-    /// Whether a rule puts a name together from that of a resource (`%1`), so that it may be any.
+    /// `true` if a rule builds an attribute name from a resource id (`%1`), so that any attribute
+    /// may be used.
     is_any: bool,
 }
 
 impl AttributeNames {
-    /// Finds them in a configuration.
+    /// Collects the attribute names used in a CIB's configuration.
     pub fn of(document: &Element) -> Self {
         let parts = document.child("configuration").into_iter().flat_map(Element::descendants);
         let names = parts.flat_map(|part| match part.name() {
@@ -41,7 +43,7 @@ impl AttributeNames {
         Self { is_any: read.iter().any(|name| name.contains('%')), read }
     }
 
-    /// Tells whether another value of an attribute can change a plan.
+    /// Returns `true` if changing an attribute can change the plan.
     pub fn matter(&self, name: &str) -> bool {
         self.is_any
             || KNOWN.contains(&name)

@@ -1,12 +1,12 @@
-//! Checks a finished plan with other eyes than those that made it: only the document and the graph,
-//! no scores, no flags, no placement. What it objects to must not be executed.
+//! An independent safety check of a finished plan. It uses only the cluster status and the graph,
+//! not the scheduler's internal state. A plan that fails the check must not be executed.
 //!
-//! It knows two things: nothing but fencing is done on a node that is not there or not trusted; a
-//! resource is started once, and not while it may be active on another node which the plan neither
-//! stops nor fences.
+//! Two rules are checked. No resource operation runs on an offline or unclean node. A resource is
+//! started at most once, and not while it may be active on another node where it is neither stopped
+//! nor fenced.
 //!
-//! Actions that wait for each other ([`cycle`]) are no objection: order constraints can say that, and the
-//! rest of the plan must be carried out all the same.
+//! An ordering [`cycle`] does not fail the check. Constraints can create one, and the rest of the
+//! plan must still be executed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ use cib::Element;
 
 use crate::report::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
 
-/// One action of the graph, as far as this looks at it.
+/// The fields of a graph action that the check needs.
 #[derive(Debug)]
 struct Action<'a> {
     kind: &'a str,
@@ -24,7 +24,7 @@ struct Action<'a> {
     inputs: Vec<&'a str>,
 }
 
-/// Returns what is wrong with a plan, a sentence each.
+/// Returns one message for each safety violation in a plan.
 pub fn objections(status: &Status, graph: &Element) -> Vec<String> {
     let actions = read(graph);
     let mut found = absent_nodes(&status.nodes, &actions);
@@ -35,8 +35,8 @@ pub fn objections(status: &Status, graph: &Element) -> Vec<String> {
     found
 }
 
-/// What is planned for each resource, and which nodes are fenced: thousands of resources must not cost a look at
-/// all actions each.
+/// An index of the planned operations by resource, and of the fenced nodes. It avoids scanning all
+/// actions for each resource.
 #[derive(Debug, Default)]
 struct Planned<'a> {
     operations: BTreeMap<&'a str, Vec<&'a Action<'a>>>,
@@ -82,9 +82,10 @@ fn read(graph: &Element) -> BTreeMap<&str, Action<'_>> {
     actions
 }
 
-/// Returns an action that waits for itself, if there is one: it is never done.
+/// Returns a message naming an action that can never run because of an ordering cycle, or `None` if
+/// there is no cycle.
 pub fn cycle(graph: &Element) -> Option<String> {
-    // what waits for nothing is taken away, again and again
+    // Repeatedly remove actions without pending inputs (Kahn's algorithm).
     let actions = read(graph);
     let mut waits: BTreeMap<&str, usize> = BTreeMap::new();
     let mut followers: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
@@ -137,7 +138,8 @@ fn absent_nodes(nodes: &[NodeStatus], actions: &BTreeMap<&str, Action<'_>>) -> V
         .collect()
 }
 
-/// Looks at primitives outside clones: only those may be active once at most.
+/// Reports resources that the plan could make active on two nodes. Clones are skipped, because they
+/// may run on several nodes.
 fn started_twice(
     resource: &ResourceStatus,
     status: &Status,

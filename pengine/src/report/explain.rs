@@ -1,6 +1,6 @@
-//! Why everything is where it is, and why what happens happens: the ledger, told.
+//! Explains placements and scheduled actions, using the contributions recorded in the score ledger.
 //!
-//! The scores are those that `crm_simulate -s` lists, read at the same moments from the same ledger.
+//! The scores are the same as those that `crm_simulate -s` lists.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,184 +23,186 @@ pub use crate::report::explain_cause::{BUILT_IN, Cause};
 /// A contribution to a score.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Contribution {
-    /// Who made it.
+    /// The source of the contribution.
     #[serde(flatten)]
     pub cause: Cause,
-    /// How much.
+    /// The amount added.
     pub score: Score,
 }
 
-/// Why a node takes nothing.
+/// A reason why a node cannot accept resources.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Unavailable {
-    /// It is not there.
+    /// The node is offline.
     Offline,
-    /// It must be fenced.
+    /// The node must be fenced.
     Unclean,
-    /// It has not joined yet.
+    /// The node has not finished joining.
     Pending,
-    /// It takes no resources because somebody or a failure said so.
+    /// The node is in standby, set by an administrator or by `on-fail=standby`.
     Standby,
-    /// Its resources are left alone.
+    /// The node is in maintenance mode.
     Maintenance,
-    /// It is leaving.
+    /// The node is shutting down.
     ShuttingDown,
 }
 
-/// A resource's account on one node.
+/// The breakdown of a resource's score on one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NodeAccount {
-    /// The node.
+    /// The node's name.
     pub node: String,
-    /// The sum; none when the node is no candidate at all.
+    /// The total score, or `None` if the resource is not allowed on the node.
     pub score: Option<Score>,
-    /// What the sum is made of, in order.
+    /// The contributions to the total, in the order in which they were applied.
     pub contributions: Vec<Contribution>,
-    /// Why the node takes nothing now, whatever its score.
+    /// The reasons why the node cannot accept resources, regardless of its score.
     pub unavailable: Vec<Unavailable>,
 }
 
 impl NodeAccount {
-    /// Tells whether the resource could run here.
+    /// Returns `true` if the resource could run on this node.
     pub fn eligible(&self) -> bool {
         self.unavailable.is_empty() && self.score.is_some_and(|score| score >= Score::ZERO)
     }
 }
 
-/// What made one node the best.
+/// The criterion that selected a resource's node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DecidedBy {
-    /// The highest score.
+    /// The node had the highest score.
     Score,
-    /// Among equal scores: more free capacity.
+    /// The scores were tied, and the node had more free capacity.
     FreeCapacity,
-    /// Among equal scores: fewer resources assigned so far.
+    /// The scores were tied, and the node had fewer resources assigned.
     FewestResources,
-    /// Among equal scores: it runs there already.
+    /// The scores were tied, and the resource was already running on the node.
     CurrentNode,
-    /// Among equal scores: the name.
+    /// The scores were tied, and the node's name sorted first.
     NodeName,
-    /// Among equal scores: what else is to be placed.
+    /// The scores were tied, and the scheduler preferred the node, for example to leave room for
+    /// colocated resources.
     Preference,
 }
 
-/// Who won, and by how much.
+/// The node chosen for a resource, and its lead over the next best node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Winner {
-    /// The node.
+    /// The name of the chosen node.
     pub node: String,
-    /// Its score.
+    /// The resource's score on the chosen node.
     pub score: Score,
-    /// What decided.
+    /// The criterion that selected the node.
     pub decided_by: DecidedBy,
-    /// The best of the other nodes that could run it, with its score.
+    /// The name and score of the next best eligible node.
     pub runner_up: Option<(String, Score)>,
-    /// The difference to that one; none where an infinity makes it meaningless.
+    /// The score difference to the runner-up. `None` if there is no runner-up or either score is
+    /// infinite.
     pub margin: Option<i64>,
 }
 
-/// Why nothing is done about a resource, or why it runs nowhere.
+/// The reason why a resource has no scheduled actions or is not assigned to any node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "why", rename_all = "kebab-case")]
 pub enum Still {
-    /// It is where it should be.
+    /// The resource is already in its target state.
     InPlace,
-    /// It is not configured any more.
+    /// The resource is no longer configured.
     Removed,
-    /// It is an instance more than its clone may have.
+    /// The resource is a clone instance beyond the clone's limit.
     Surplus,
-    /// It must not run: `target-role`.
+    /// The resource has `target-role=Stopped`.
     Disabled,
-    /// It must not run: `stop-all-resources`.
+    /// The cluster property `stop-all-resources` is set.
     StopAll,
     /// `stonith-enabled` is true, and there is no fence device.
     NoFenceDevice,
-    /// Maintenance of the cluster, a node, or the resource.
+    /// The cluster, the resource or its node is in maintenance mode.
     Maintenance,
-    /// A node left it running when the cluster was stopped there.
+    /// The resource was left running when the cluster was stopped on its node.
     LeftRunning {
-        /// The node.
+        /// The name of the node on which the resource was left running.
         node: String,
     },
-    /// `is-managed=false`.
+    /// The resource has `is-managed=false`.
     Unmanaged,
-    /// A failure with `on-fail=block`, or one that cannot be mended.
+    /// The resource is blocked by a failure with `on-fail=block` or by an unrecoverable failure.
     Blocked,
     /// This partition has no quorum.
     NoQuorum,
-    /// No node can run it.
+    /// No node can run the resource.
     NoNode,
-    /// What must be done first cannot be done.
+    /// The start depends on an action that cannot run.
     Waiting {
-        /// What, in the scheduler's words.
+        /// The scheduler's reason why the start is blocked.
         reason: String,
     },
 }
 
-/// What speaks for the promotion of an instance.
+/// The breakdown of an instance's promotion score.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Promotion {
-    /// The sum by which instances are compared; a negative one is never promoted.
+    /// The total by which instances are ranked. An instance with a negative total is never
+    /// promoted.
     pub score: Score,
-    /// What the sum is made of, in order.
+    /// The contributions to the total, in the order in which they were applied.
     pub contributions: Vec<Contribution>,
 }
 
-/// The account of one resource (of one instance, in clones).
+/// The explanation of the placement and actions of one primitive or clone instance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Explanation {
-    /// Its id; instances have numbers.
+    /// The resource id, including the instance number for a clone instance.
     pub resource: String,
-    /// Ids of all that it is in, the innermost first.
+    /// The ids of the resource's ancestors, innermost first.
     pub inside: Vec<String>,
-    /// Its role now.
+    /// The resource's current role.
     pub role: String,
-    /// Its role when the plan is done.
+    /// The resource's role after the plan has been executed.
     pub next_role: String,
-    /// Where it is active now.
+    /// The nodes on which the resource is currently active.
     pub active_on: Vec<String>,
-    /// Where it will be.
+    /// The node that the resource is assigned to.
     pub target: Option<String>,
-    /// Its scores, the best node first.
+    /// The resource's score on each node, best first.
     pub nodes: Vec<NodeAccount>,
-    /// Who won; none where scores decided nothing.
+    /// The chosen node, or `None` if no node was chosen by score.
     pub winner: Option<Winner>,
-    /// What speaks for its promotion, in promotable clones.
+    /// The promotion score, if the resource is part of a promotable clone.
     pub promotion: Option<Promotion>,
-    /// What the plan does with it.
+    /// The actions scheduled for the resource.
     pub actions: Vec<PlannedAction>,
-    /// Why the plan does nothing with it, or why it runs nowhere.
+    /// The reason why the resource has no scheduled actions or no node, if that is the case.
     pub still: Option<Still>,
 }
 
-/// A line of the scores listing with what its score is made of.
+/// A line of the scores listing, with the breakdown of its score.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listed {
-    /// The line's text in front of the score.
+    /// The text of the line before the score.
     pub line: String,
-    /// The score.
     pub score: Score,
-    /// Its parts.
+    /// The contributions to the score.
     pub contributions: Vec<Contribution>,
 }
 
 /// A plan with its explanations.
 #[derive(Debug)]
 pub struct Explained<Graph = Element> {
-    /// The plan.
     pub plan: Plan<Graph>,
-    /// The primitives that were asked about, in the order of the document.
+    /// The explanations of the requested primitives, in scheduling order.
     pub resources: Vec<Explanation>,
-    /// The primitives that another node could take as well as the one that was chosen: what else runs where matters.
+    /// The primitives whose node was chosen by a tie-breaker, so that their placement depends on
+    /// other resources.
     pub close: Vec<String>,
-    /// Whether any node is online; without one nothing is ever done.
+    /// `true` if at least one node is online. Otherwise no action can run.
     pub any_node_online: bool,
 }
 
 impl<Graph> Explained<Graph> {
-    /// Finds the explanations of a resource: of itself, of what is in it, or of its instances.
+    /// Returns the explanations for the resource `id`, its descendants and its instances.
     pub fn of(&self, id: &str) -> Vec<&Explanation> {
         let names = |one: &Explanation| {
             std::iter::once(&one.resource)
@@ -211,32 +213,33 @@ impl<Graph> Explained<Graph> {
     }
 }
 
-/// Tells whether a resource is the one of this id, or an instance of it.
+/// Returns `true` if `name` is `id` or a numbered instance of `id`.
 fn is_or_is_instance(name: &str, id: &str) -> bool {
     let number = name.strip_prefix(id).and_then(|rest| rest.strip_prefix(':'));
     name == id || number.is_some_and(|number| number.chars().all(|c| c.is_ascii_digit()))
 }
 
-/// What is to be explained.
+/// The set of resources to explain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum About<'a> {
     /// Every primitive.
     Everything,
-    /// Those that the plan does something with.
+    /// The primitives that have scheduled actions.
     Actions,
-    /// One resource: itself, what is in it, its instances.
+    /// One resource, including its descendants and instances.
     Resource(&'a str),
-    /// The same, and all that will run nowhere: it may depend on some of them.
+    /// One resource, plus all primitives without an assigned node, because the resource may depend
+    /// on them.
     ResourceAndStopped(&'a str),
 }
 
-/// Decides as [`crate::schedule`] does and tells why.
+/// Computes the same plan as [`crate::schedule`] and explains every primitive.
 pub fn explain(input: &Element, now: WallTime, options: &Options) -> Explained {
     explain_into(input, now, options, About::Everything, crate::Tree::default())
 }
 
-/// As [`explain`], about some of the resources, with the transition graph going where `graph` takes
-/// it: `()` is for who has no use for it.
+/// Like [`explain`], but explains only the resources selected by `about` and streams the transition
+/// graph to `graph`. Pass `()` to discard the graph.
 pub fn explain_into<M: crate::Markup>(
     input: &Element,
     now: WallTime,
@@ -257,7 +260,7 @@ pub fn explain_into<M: crate::Markup>(
     }
 }
 
-/// Returns the scores listing with what every score is made of.
+/// Returns the scores listing, with the breakdown of each score.
 pub fn listing(input: &Element, now: WallTime, options: &Options) -> Vec<Listed> {
     Teller::new(&crate::decide(input, now, options, Record::new(true)), input).listing()
 }
@@ -265,7 +268,7 @@ pub fn listing(input: &Element, now: WallTime, options: &Options) -> Vec<Listed>
 struct Teller<'a> {
     ordered: &'a Ordered,
     origins: Origins,
-    /// The summary's lines by what they are about.
+    /// The lines of the transition summary, by resource id or node name.
     summary: BTreeMap<String, Vec<PlannedAction>>,
 }
 
@@ -288,7 +291,7 @@ impl<'a> Teller<'a> {
         for (cause, score) in placed.scores.ledger.contributions(shown.cell) {
             let cause = self.origins.name(placed, cause, shown.rsc, shown.node);
             let part = Contribution { cause, score };
-            // a second infinity of the same cause adds nothing
+            // A repeated infinite score from the same cause adds nothing.
             if !score.is_infinite() || !all.contains(&part) {
                 all.push(part);
             }
@@ -296,7 +299,8 @@ impl<'a> Teller<'a> {
         all
     }
 
-    /// What speaks for a promotion; what the instance puts in is taken apart.
+    /// Returns the contributions to a promotion score, with the instance's own promotion priority
+    /// expanded into its parts.
     fn for_promotion(&self, shown: &Shown) -> Vec<Contribution> {
         let placed = &self.ordered.planned.placed;
         let own = placed.record.merit(shown.rsc);
@@ -329,7 +333,7 @@ impl<'a> Teller<'a> {
             .collect()
     }
 
-    /// Tells whether a primitive is to be explained.
+    /// Returns `true` if `about` selects a primitive.
     fn is_asked(&self, rsc: ResourceIx, about: About<'_>) -> bool {
         let cluster = self.cluster();
         match about {
@@ -359,7 +363,8 @@ impl<'a> Teller<'a> {
         let placed = &self.ordered.planned.placed;
         let asked: Vec<ResourceIx> =
             self.primitives().filter(|&rsc| self.is_asked(rsc, about)).collect();
-        // what was read last before the decision, of each resource that is asked about
+        // For each selected resource, collect the last set of scores recorded before its
+        // assignment.
         let mut last: BTreeMap<ResourceIx, Vec<&Shown>> =
             asked.iter().map(|rsc| (*rsc, Vec::new())).collect();
         let mut promotions: BTreeMap<ResourceIx, &Shown> = BTreeMap::new();
@@ -456,7 +461,8 @@ impl<'a> Teller<'a> {
         let node = &self.cluster()[home].name;
         let score = nodes.iter().find(|account| account.node == *node)?.score?;
         let others = || nodes.iter().filter(|account| account.node != *node && account.eligible());
-        // of several with its score, the reason holds only against the one that came next
+        // If several nodes are tied, the recorded tie-breaker applies only to the node that came
+        // second.
         let equal = equal.map(|equal| &self.cluster()[equal].name);
         let mut next = others().filter(|account| Some(&account.node) == equal).chain(others());
         let runner_up = next.find_map(|account| Some((account.node.clone(), account.score?)));

@@ -1,4 +1,4 @@
-//! Who made a contribution to a score, named by ids of the document where there is one.
+//! Identifies the source of a score contribution, using CIB ids where possible.
 
 use std::collections::BTreeMap;
 
@@ -9,55 +9,55 @@ use crate::basics::index::{NodeIx, ResourceIx};
 use crate::place::placing::Placed;
 use crate::state::ledger;
 
-/// Who made a contribution.
+/// The source of a score contribution.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Cause {
     /// A location constraint.
     Location {
-        /// Its id.
+        /// The constraint's id.
         constraint: String,
-        /// The id of its rule that made it, if it has rules.
+        /// The id of the rule that produced the score, if the constraint has rules.
         rule: Option<String>,
-        /// When it expires, as the document says it.
+        /// The rule's expiry time, as written in the CIB.
         until: Option<String>,
     },
     /// `resource-stickiness`.
     Stickiness,
     /// A colocation constraint.
     Colocation {
-        /// Its id.
+        /// The constraint's id.
         constraint: String,
-        /// The other resource.
+        /// The id of the other resource in the colocation.
         with: String,
     },
     /// Another member of the same group.
     Group {
-        /// The other member.
+        /// The id of the other member.
         with: String,
     },
-    /// What the resource runs in (a guest's connection, a bundle's parts).
+    /// An implicit colocation with a container, as for a guest's connection or a bundle's parts.
     Container {
-        /// The container.
+        /// The id of the colocated resource, usually the container.
         with: String,
     },
-    /// As many failures as `migration-threshold` allows.
+    /// The fail count has reached `migration-threshold`.
     FailCount {
-        /// Failures so far; 1,000,000 is infinity.
+        /// The fail count. 1,000,000 means infinity.
         count: i64,
-        /// How many are too many.
+        /// The value of `migration-threshold`.
         threshold: i64,
     },
     /// The health of the node.
     Health,
     /// One of [`BUILT_IN`].
     BuiltIn {
-        /// Its name.
+        /// The name of the cause in `BUILT_IN`.
         name: String,
     },
 }
 
-/// Causes that no element of the document stands for: name and meaning.
+/// The names and descriptions of the causes that do not correspond to a CIB element.
 pub const BUILT_IN: &[(&str, &str)] = &[
     ("start", "where every score begins"),
     ("node score", "the score in the node's own entry"),
@@ -102,10 +102,10 @@ pub const BUILT_IN: &[(&str, &str)] = &[
     ("can't run on remote nodes", "only full members of the cluster can run it"),
 ];
 
-/// Where the constraints of a document can be looked up.
+/// An index of a CIB's location constraints and their rules.
 #[derive(Debug)]
 pub(crate) struct Origins {
-    /// Rule or constraint by id: the constraint's id, and until when.
+    /// A map from a rule or constraint id to the constraint's id and the rule's expiry time.
     locations: BTreeMap<String, (String, Option<String>)>,
 }
 
@@ -128,7 +128,7 @@ impl Origins {
         Self { locations }
     }
 
-    /// Names the cause of a contribution.
+    /// Converts a cause from the score ledger into its public form.
     pub(crate) fn name(
         &self,
         placed: &Placed,
@@ -179,7 +179,7 @@ impl Origins {
     }
 }
 
-/// Until when a rule holds, where that is all its dates say.
+/// Returns the end date of a rule's first `lt` or `in_range` date expression that has one.
 fn end_of(rule: &Element) -> Option<String> {
     rule.children_named("date_expression").find_map(|date| {
         let bounded = matches!(date.get("operation"), None | Some("lt" | "in_range"));
@@ -191,7 +191,8 @@ fn end_of(rule: &Element) -> Option<String> {
 mod tests {
     use super::BUILT_IN;
 
-    /// The list is what documentation and translations are made from.
+    /// `BUILT_IN` must be complete, because the documentation and translations are generated from
+    /// it.
     #[test]
     fn every_built_in_cause_is_in_the_list() {
         let sources = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src");

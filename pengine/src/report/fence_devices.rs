@@ -1,4 +1,5 @@
-//! The fence devices of a configuration, for the fencer: it must know them as the scheduler does.
+//! Extracts the fence devices from a CIB, so that the fencer interprets them exactly as the
+//! scheduler does.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,24 +16,25 @@ use crate::read::{configuration, unpacked};
 use crate::report::parameter_digests;
 use crate::state::digest;
 
-/// A fence device.
+/// A configured fence device.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FenceDevice {
     /// The resource's id.
     pub id: String,
     /// The agent's name, like `fence_ipmilan`.
     pub agent: String,
-    /// Its parameters, those for the fencer (`pcmk_…`) among them.
+    /// The device's parameters, including the `pcmk_*` parameters for the fencer.
     pub parameters: BTreeMap<String, String>,
     /// The parameters on each node where rules make them differ from `parameters`.
     pub parameters_by_node: BTreeMap<String, BTreeMap<String, String>>,
-    /// The time at which a rule with a date changes the parameters.
+    /// The next time at which a date rule changes the parameters.
     pub valid_until: Option<WallTime>,
-    /// Devices of a higher priority are tried first.
+    /// The device's priority. Devices with a higher priority are tried first.
     pub priority: i64,
-    /// The nodes that may not use it: a location constraint forbids it.
+    /// The nodes that location constraints forbid from using the device.
     pub forbidden_on: BTreeSet<String>,
-    /// It takes away storage or network, and gives it back before resources start (`provides=unfencing`).
+    /// `true` if the device has `provides=unfencing`: it cuts off storage or network access, and
+    /// must restore it before resources start.
     pub unfences: bool,
 }
 
@@ -46,7 +48,7 @@ impl FenceDevice {
     }
 }
 
-/// Returns the fence devices that are not disabled, those of a higher priority first.
+/// Returns the fence devices that are not disabled, highest priority first.
 pub fn read(document: &Element, now: WallTime) -> Vec<FenceDevice> {
     let is_device =
         |one: &Element| one.name() == "primitive" && one.get("class") == Some("stonith");
@@ -70,15 +72,15 @@ pub fn read(document: &Element, now: WallTime) -> Vec<FenceDevice> {
         .filter(|one| unpacked::target_role(&all.cluster, *one) != Some(Role::Stopped))
         .map(|one| device(&all, one))
         .collect();
-    // instances of a cloned device are one device
+    // All instances of a cloned device count as one device.
     let mut seen = BTreeSet::new();
     devices.retain(|device| seen.insert(device.id.clone()));
     devices.sort_by_key(|device| std::cmp::Reverse(device.priority));
     devices
 }
 
-/// Returns, by node, what its attributes `#digests-all` and `#digests-secure` say of a device that it was
-/// unfenced with.
+/// Returns, by node name, the digests that the attributes `#digests-all` and `#digests-secure`
+/// record once the node has been unfenced with `device`.
 pub fn unfencing_digests(
     document: &Element,
     now: WallTime,

@@ -1,4 +1,5 @@
-//! Answers for people and tools: status, explanations, digests, and a check of a finished plan.
+//! Reports for users and tools: status, explanations, digests, and a safety check of a finished
+//! plan.
 
 pub mod agent_parameters;
 pub(crate) mod attribute_names;

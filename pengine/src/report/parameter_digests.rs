@@ -1,5 +1,5 @@
-//! The digests by which it is found out that a resource runs with other parameters than those configured, as
-//! `crm_resource --digests` shows them.
+//! Computes the parameter digests that `crm_resource --digests` shows. They reveal whether a
+//! resource runs with its configured parameters.
 
 use cib::Element;
 use model::WallTime;
@@ -17,27 +17,28 @@ use crate::state::digest::{self, SECRET, SECURE_DIGESTS_OF_ALL, special};
 /// The digests of a resource on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Digests {
-    /// The resource; of a clone, the instance.
+    /// The resource id, including the instance number for a clone instance.
     pub resource: String,
-    /// The operation that is compared with: what made the resource active on the node, or what found out that it
-    /// is not; without a history, the start that is to come.
+    /// The operation that the digests are for: the one that activated the resource on the node, or
+    /// else the latest one. Without a history, this is `start`.
     pub task: String,
-    /// Its interval.
+    /// The operation's interval in milliseconds.
     pub interval_ms: u64,
-    /// Of all parameters.
+    /// The digest of all parameters.
     pub all: Digest,
-    /// Of those that are no secret.
+    /// The digest of the parameters that are not secret.
     pub open: Digest,
-    /// Of those that a reload can't change, where the history says which.
+    /// The digest of the parameters that require a restart to change, if the history records a
+    /// restart digest.
     pub fixed: Option<Digest>,
 }
 
-/// Parameters and their digest.
+/// A set of parameters and their digest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Digest {
-    /// By name.
+    /// The parameters, sorted by name.
     pub parameters: Vec<(String, String)>,
-    /// MD5, in hexadecimal digits.
+    /// The MD5 hash in hexadecimal.
     pub hash: String,
 }
 
@@ -48,8 +49,10 @@ impl Digest {
     }
 }
 
-/// Returns the digests of a primitive on a node, with some parameters instead of the document's; none when the
-/// document knows no such primitive or node.
+/// Returns the digests of a primitive on a node, or `None` if either is unknown.
+///
+/// `target` is the primitive's id and the node's name. The values in `overrides` replace the
+/// configured parameters.
 pub fn read(
     input: &Element,
     now: WallTime,
@@ -75,7 +78,7 @@ pub fn read(
     });
     let interval_ms = asked.unwrap_or(recorded_ms);
     let key = match (task, interval_ms) {
-        // what finds out how things are is compared with the start
+        // A probe is compared with the start's parameters.
         (task::MONITOR, 0) => Key::once(task::START),
         (task, interval_ms) => Key { task, interval_ms },
     };
@@ -102,7 +105,8 @@ pub fn read(
     })
 }
 
-/// Finds a primitive by its name or that of an instance; of several instances, the one on the node.
+/// Finds a primitive by id, history id or base name. If several instances match, prefers the one
+/// running on `node`.
 pub(super) fn primitive(cluster: &Cluster, id: &str, node: NodeIx) -> Option<ResourceIx> {
     let all = cluster.top.iter().flat_map(|top| cluster.family(*top));
     let named: Vec<ResourceIx> = all
@@ -116,7 +120,8 @@ pub(super) fn primitive(cluster: &Cluster, id: &str, node: NodeIx) -> Option<Res
     here.or(named.first()).copied()
 }
 
-/// The entry whose digest counts: what made the resource active, else the last one.
+/// Returns the history entry to compare with: the latest one that activated the resource, or else
+/// the latest of all.
 fn compared(history: &[Entry]) -> Option<&Entry> {
     let starts = [task::START, task::PROMOTE, task::MIGRATE_FROM];
     let begins = |entry: &&Entry| {

@@ -1,4 +1,4 @@
-//! What the status section says, for displays: nodes, resources, failures, tickets, fail counts.
+//! The cluster status for displays: nodes, resources, failures, tickets and fail counts.
 
 use std::collections::BTreeMap;
 
@@ -17,15 +17,15 @@ use crate::state::ledger::Scores;
 
 pub use crate::state::failed_operation::FailedOperation;
 
-/// Kinds of nodes.
+/// The kind of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum NodeKind {
-    /// Runs the whole cluster stack.
+    /// A full cluster node.
     #[default]
     Member,
-    /// Runs the remote executor.
+    /// A remote node, which runs only the remote executor.
     Remote,
-    /// Runs the remote executor inside a resource.
+    /// A guest node, which runs the remote executor inside a VM or container resource.
     Guest,
 }
 
@@ -33,224 +33,220 @@ pub enum NodeKind {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts of the status")]
 pub struct NodeStatus {
-    /// Its id.
     pub id: String,
-    /// Its name.
     pub name: String,
-    /// Its kind.
     pub kind: NodeKind,
-    /// It is a member and its controller has joined.
+    /// `true` if the node is a member and its controller has joined.
     pub online: bool,
-    /// It takes no resources.
+    /// `true` if the node is in standby and accepts no resources.
     pub standby: bool,
-    /// `standby` because of a failure.
+    /// `true` if the standby was caused by `on-fail=standby`.
     pub standby_on_fail: bool,
-    /// Its resources are left alone.
+    /// `true` if the node is in maintenance mode, so that its resources are unmanaged.
     pub maintenance: bool,
-    /// It is a member that has not joined yet.
+    /// `true` if the node is a member but has not finished joining.
     pub pending: bool,
-    /// It must be fenced.
+    /// `true` if the node must be fenced.
     pub unclean: bool,
-    /// It asked to leave.
+    /// `true` if a shutdown of the node has been requested.
     pub shutdown: bool,
-    /// It should be there.
+    /// `true` if the cluster expects the node to be up.
     pub expected_up: bool,
-    /// It decides.
+    /// `true` if the node is the DC.
     pub dc: bool,
-    /// The worst of its health attributes: `green`, `yellow` or `red`.
+    /// The node's worst health attribute: `green`, `yellow` or `red`.
     pub health: String,
-    /// The ids of the primitives that are active there, in the order they were found.
+    /// The ids of the primitives that are active on the node, in history order.
     pub running: Vec<String>,
-    /// The resource that a guest runs in.
+    /// For a guest node, the id of the resource that it runs in.
     pub container: Option<String>,
-    /// Where a guest runs.
+    /// For a guest node, the name of its host.
     pub host: Option<String>,
-    /// The feature set that its controller told.
+    /// The feature set that the node's controller reported.
     pub feature_set: Option<String>,
-    /// Its attributes, permanent and transient.
+    /// The node's permanent and transient attributes.
     pub attributes: BTreeMap<String, String>,
 }
 
-/// What kind of resource.
+/// The kind of a resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ResourceKind {
-    /// One agent.
+    /// A single resource, managed by one agent.
     Primitive,
-    /// Members in a row.
+    /// An ordered list of primitives.
     Group,
-    /// Instances.
+    /// A resource with multiple instances.
     Clone {
-        /// Instances may be promoted.
+        /// `true` if instances can be promoted.
         promotable: bool,
-        /// Instances differ.
+        /// `true` if the clone is globally unique.
         unique: bool,
     },
-    /// Containers; children are replicas.
+    /// A bundle of containers. Its children are replicas.
     Bundle {
-        /// What runs the containers: `docker`, `podman`.
+        /// The container runtime, such as `docker` or `podman`.
         launcher: String,
         /// The container image.
         image: String,
-        /// Replicas differ.
+        /// `true` if the replicas are globally unique.
         unique: bool,
     },
-    /// One container of a bundle: shown as what runs inside; children are all its parts.
+    /// One replica of a bundle. It shows the state of the resource inside the container, and its
+    /// children are all of its parts.
     Replica {
-        /// Its number.
+        /// The replica's number, starting at 0.
         number: usize,
-        /// Its address.
+        /// The replica's IP address.
         address: Option<String>,
     },
 }
 
-/// A resource and what is in it.
+/// The state of a resource and its descendants.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts of the status")]
 pub struct ResourceStatus {
-    /// Its id; instances have numbers.
+    /// The resource id, including the instance number for a clone instance.
     pub id: String,
-    /// The name to show: an anonymous instance's has no number.
+    /// The display name, which omits the instance number of an anonymous instance.
     pub name: String,
-    /// The name its history has.
+    /// The id used in the resource's operation history.
     pub history_id: String,
-    /// Its kind.
     pub kind: ResourceKind,
-    /// `CLASS:PROVIDER:TYPE`, for primitives.
+    /// The agent as `CLASS:PROVIDER:TYPE`. Empty unless the resource is a primitive.
     pub agent: String,
-    /// `Stopped`, `Started`, `Unpromoted`, `Promoted`.
+    /// The current role: `Stopped`, `Started`, `Unpromoted` or `Promoted`.
     pub role: String,
-    /// The role the document asks for, if it limits anything.
+    /// The `target-role` if it restricts the resource: `Stopped` or `Unpromoted`.
     pub target_role: Option<String>,
-    /// The role the document asks for, in its own words.
+    /// The `target-role` exactly as configured.
     pub target_role_given: Option<String>,
-    /// Nodes it is active on.
+    /// The nodes on which the resource is active.
     pub nodes: Vec<String>,
-    /// The cluster may act on it.
+    /// `true` if the cluster manages the resource.
     pub managed: bool,
-    /// Left alone because of maintenance.
+    /// `true` if the resource is unmanaged because of maintenance mode.
     pub maintenance: bool,
-    /// Nothing more is done because of a failure.
+    /// `true` if a failure blocks all further actions on the resource.
     pub blocked: bool,
-    /// Its last operation failed.
+    /// `true` if the resource has failed.
     pub failed: bool,
-    /// A failure is ignored.
+    /// `true` if a failure of the resource is being ignored.
     pub failure_ignored: bool,
-    /// In the history only.
+    /// `true` if the resource has a history but is no longer configured.
     pub orphaned: bool,
-    /// Made by another one: a guest's connection. Lists leave it out.
+    /// `true` for a generated resource, such as a guest's connection. Resource lists omit it.
     pub implicit: bool,
-    /// A node that must be fenced may run it.
+    /// `true` if the resource may be running on a node that must be fenced.
     pub unclean: bool,
-    /// Kept for a node that left in order.
+    /// The node to which a shutdown lock ties the resource.
     pub locked_to: Option<String>,
-    /// What is under way.
+    /// The name of the operation in progress.
     pub pending: Option<String>,
-    /// Where that is.
+    /// The node on which the pending operation runs.
     pub pending_node: Option<String>,
-    /// Active at all, and as a whole.
+    /// `true` if any part of the resource is active.
     pub active: bool,
-    /// All of it is active.
+    /// `true` if every part of the resource is active.
     pub fully_active: bool,
-    /// Most instances a clone may have.
+    /// The maximum number of instances of a clone or bundle, or 0 for other resources.
     pub instances_max: usize,
-    /// Nodes a clone may have instances on.
+    /// For a clone, the nodes on which it may run instances.
     pub candidates: Vec<String>,
-    /// Members or instances.
+    /// The group members, clone instances or bundle replicas.
     pub children: Vec<ResourceStatus>,
 }
 
 impl ResourceStatus {
-    /// The id that the document has for it, or for what it is an instance of.
+    /// Returns the id as configured in the CIB, without an instance number.
     pub fn configured_id(&self) -> &str {
         self.id.split(':').next().unwrap_or_default()
     }
 
-    /// Forgets what is under way in the resource and in what is in it.
+    /// Clears the pending operation of the resource and its descendants.
     pub fn forget_pending(&mut self) {
         self.pending = None;
         self.children.iter_mut().for_each(Self::forget_pending);
     }
 }
 
-/// A ticket.
+/// The state of a ticket.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TicketStatus {
-    /// Its id.
     pub id: String,
-    /// It is here.
+    /// `true` if the ticket is granted to this cluster.
     pub granted: bool,
-    /// Its resources are stopped in an orderly way.
+    /// `true` if the ticket is in standby, so that its resources are stopped cleanly.
     pub standby: bool,
-    /// When it was last granted, seconds since the epoch.
+    /// The time at which the ticket was last granted, in seconds since the epoch.
     pub last_granted: Option<i64>,
 }
 
 /// A resource's failures on a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailCountStatus {
-    /// Resource name.
+    /// The resource's id in the operation history.
     pub resource: String,
-    /// Node name.
+    /// The node's name.
     pub node: String,
-    /// 1,000,000 is infinity.
+    /// The fail count. 1,000,000 means infinity.
     pub count: i64,
-    /// Seconds since the epoch.
+    /// The time of the last failure, in seconds since the epoch.
     pub last_failure: Option<i64>,
-    /// How many failures move it away.
+    /// The resource's `migration-threshold`.
     pub threshold: i64,
 }
 
-/// A constraint, or a rule of one, that speaks against a node.
+/// A negative score that a location constraint or one of its rules gives a resource on a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BanStatus {
-    /// Id of the rule, or of the constraint if it names the node.
+    /// The id of the rule, or of the constraint if it names the node directly.
     pub id: String,
-    /// Resource id.
+    /// The resource's id.
     pub resource: String,
-    /// Node name.
+    /// The node's name.
     pub node: String,
-    /// Below 0; -1,000,000 is minus infinity.
+    /// The score, which is negative. -1,000,000 means `-INFINITY`.
     pub weight: i64,
-    /// It may run there, but not promoted.
+    /// `true` if the ban applies only to the promoted role.
     pub promoted_only: bool,
 }
 
-/// Everything a display wants to know.
+/// The complete cluster status, for displays.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
-    /// By name.
+    /// The nodes, sorted by name.
     pub nodes: Vec<NodeStatus>,
-    /// In the order of the scheduler.
+    /// The top-level resources, in scheduling order.
     pub resources: Vec<ResourceStatus>,
-    /// In the order they were found.
+    /// The failed operations, in history order.
     pub failed_operations: Vec<FailedOperation>,
-    /// By node and resource.
+    /// The fail counts, ordered by node and then by resource.
     pub fail_counts: Vec<FailCountStatus>,
-    /// By name.
+    /// The tickets that have a recorded state, followed by those that only constraints mention.
     pub tickets: Vec<TicketStatus>,
-    /// Whether this partition may act.
+    /// `true` if this partition has quorum.
     pub quorate: bool,
     /// The DC's name.
     pub dc: Option<String>,
-    /// Primitive instances configured.
+    /// The number of configured primitive instances.
     pub instances: usize,
-    /// Of those, how many shall be stopped.
+    /// The number of instances that are disabled by `target-role`.
     pub disabled: usize,
-    /// Of those, how many are blocked.
+    /// The number of instances that are blocked by failures.
     pub blocked: usize,
-    /// `maintenance-mode`.
+    /// The cluster property `maintenance-mode`.
     pub maintenance: bool,
-    /// `stop-all-resources`.
+    /// The cluster property `stop-all-resources`.
     pub stop_all: bool,
-    /// `fencing-enabled`.
+    /// The cluster property `fencing-enabled`.
     pub fencing: bool,
-    /// Agents that could not be found: (clone's member, node).
+    /// The resource and node of each probe that failed with "not installed".
     pub not_installed: Vec<(String, String)>,
-    /// The last constraint first, as displays of the state have always listed them.
+    /// The bans, in reverse constraint order as in Pacemaker's status output.
     pub bans: Vec<BanStatus>,
 }
 
-/// Reads a document's status.
+/// Computes the cluster status from a CIB.
 pub fn read(input: &Element, now: WallTime, options: &Options) -> Status {
     let mut unpacked = crate::read::configuration::unpack(input, now, options);
     let (cluster, scores) = (&mut unpacked.cluster, &unpacked.scores);
@@ -307,20 +303,20 @@ pub fn read(input: &Element, now: WallTime, options: &Options) -> Status {
     status
 }
 
-/// What a location constraint gives a resource on a node.
+/// The score that a location constraint gives a resource on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// The constraint's id, or that of its rule.
+    /// The id of the constraint, or of the rule that produced the score.
     pub id: String,
-    /// The resource.
+    /// The resource's id.
     pub resource: String,
-    /// The node.
+    /// The node's name.
     pub node: String,
-    /// How much.
     pub score: Score,
 }
 
-/// Returns what location constraints say at a time, the last one first, as displays of them have always listed them.
+/// Returns the scores of all location constraints at the time `now`, in reverse constraint order as
+/// in Pacemaker's output.
 pub fn places(input: &Element, now: WallTime, options: &Options) -> Vec<Place> {
     let unpacked = crate::read::configuration::unpack(input, now, options);
     let (cluster, locations) = crate::constraints::apply::locations(unpacked);
@@ -336,7 +332,7 @@ pub fn places(input: &Element, now: WallTime, options: &Options) -> Vec<Place> {
     places
 }
 
-/// What location constraints say against nodes.
+/// Returns all negative location scores, and hands the cluster back to the caller.
 fn bans(unpacked: crate::read::unpacked::Unpacked) -> (Cluster, Vec<BanStatus>) {
     let (cluster, locations) = crate::constraints::apply::locations(unpacked);
     let mut bans = Vec::new();
@@ -353,7 +349,7 @@ fn bans(unpacked: crate::read::unpacked::Unpacked) -> (Cluster, Vec<BanStatus>) 
     (cluster, bans)
 }
 
-/// The tickets that constraints ask for and nobody has granted yet.
+/// Returns the tickets that constraints refer to but that have no recorded state.
 fn wanted_tickets(input: &Element, known: &[TicketStatus]) -> Vec<TicketStatus> {
     let constraints = input.at(&["configuration", "constraints"]).into_iter();
     let asked = constraints
@@ -513,7 +509,7 @@ fn resource_status(cluster: &Cluster, scores: &Scores, rsc: ResourceIx) -> Resou
     }
 }
 
-/// What runs a bundle's containers.
+/// Returns the name of a bundle's container runtime.
 fn launcher(bundle: &Element) -> &str {
     bundle
         .children()
@@ -522,14 +518,15 @@ fn launcher(bundle: &Element) -> &str {
         .unwrap_or_default()
 }
 
-/// The role that people are shown: in a promotable clone, what runs is promoted or it is not.
+/// Returns the role to display. In a promotable clone, `Started` is displayed as `Unpromoted`.
 fn displayed_role(cluster: &Cluster, rsc: ResourceIx) -> Role {
     let role = cluster.role_of(rsc, true);
     let in_promotable = cluster[cluster.uppermost(rsc, false)].promotable();
     if role == Role::Started && in_promotable { Role::Unpromoted } else { role }
 }
 
-/// What runs in a container, under the name of its node and on the container's host; if nothing does, the container.
+/// Returns a replica's status: that of its inner resource, shown under the bundle node's name and
+/// on the container's host. Without an inner resource, the container's status is used.
 fn replica_status(cluster: &Cluster, scores: &Scores, replica: &Replica) -> ResourceStatus {
     let name = cluster[replica.remote.unwrap_or(replica.container)].id.clone();
     let parts = [replica.ip, replica.child, Some(replica.container), replica.remote];
@@ -549,8 +546,8 @@ fn replica_status(cluster: &Cluster, scores: &Scores, replica: &Replica) -> Reso
     }
 }
 
-/// The nodes that a clone may have instances on; while no constraint has allowed any, those where its
-/// state was looked for.
+/// Returns the nodes on which a clone may run instances. If no node is allowed yet, returns the
+/// nodes on which its state is known.
 fn candidates(cluster: &Cluster, scores: &Scores, rsc: ResourceIx) -> Vec<String> {
     if !cluster[rsc].is_clone() {
         return Vec::new();

@@ -1,4 +1,4 @@
-//! Named values of anything in a configuration, for those who must read them as the scheduler does.
+//! Evaluates name/value sets in a CIB for other crates, exactly as the scheduler does.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use model::WallTime;
 use crate::basics::pairs;
 use crate::basics::rules::{Context, Pairs};
 
-/// Returns the values of all sets with this name below `holder` whose rules hold now.
+/// Returns the merged values of all `set` children of `holder` whose rules are satisfied at `now`.
 pub fn read(
     document: &Element,
     holder: &Element,

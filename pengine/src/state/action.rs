@@ -1,4 +1,4 @@
-//! Actions and orderings: the book that all stages write into.
+//! Actions, orderings, and the store to which all scheduler phases add them.
 
 use std::collections::BTreeMap;
 
@@ -10,69 +10,75 @@ use crate::basics::task::{self, Task};
 use crate::state::action_meta::{ActionMeta, Operations};
 use crate::state::cluster::{Cluster, QuorumPolicy, Requires};
 
-/// How two actions of an ordering depend on each other.
+/// Flags that define how the `first` and `then` actions of an ordering depend on each other.
 pub(crate) mod relation {
-    /// "Then" follows "first" if both happen.
+    /// `then` runs after `first` if both are scheduled.
     pub(crate) const ORDERED: u32 = 1 << 0;
-    /// If "first" is required, so is "then".
+    /// If `first` is required, `then` is required.
     pub(crate) const FIRST_IMPLIES_THEN: u32 = 1 << 1;
-    /// If "then" is required, so is "first".
+    /// If `then` is required, `first` is required.
     pub(crate) const THEN_IMPLIES_FIRST: u32 = 1 << 2;
-    /// As before, for a promoted "then" only.
+    /// If `then` is required and its resource is promoted, `first` is required.
     pub(crate) const PROMOTED_IMPLIES_FIRST: u32 = 1 << 3;
-    /// "First" implies "then" if both are on the same node.
+    /// If `first` is required, `then` is required on the node of `first`.
     pub(crate) const FIRST_IMPLIES_SAME_NODE_THEN: u32 = 1 << 4;
-    /// "Then" can't run if "first" can't.
+    /// If `first` is unrunnable, `then` is unrunnable.
     pub(crate) const UNRUNNABLE_FIRST_BLOCKS: u32 = 1 << 5;
-    /// "Then" can't run if "first" can't migrate.
+    /// If `then` is unrunnable or cannot migrate, `first` is unrunnable.
     pub(crate) const UNMIGRATABLE_THEN_BLOCKS: u32 = 1 << 6;
-    /// A stop between two starts.
+    /// `first` is the stop of a restart. It becomes required if the start `then` is required or
+    /// unrunnable.
     pub(crate) const INTERMEDIATE_STOP: u32 = 1 << 7;
-    /// "Then" becomes unrunnable if "first" is required and unrunnable.
+    /// If the migration `first` is unrunnable, `then` becomes a real action instead of a
+    /// pseudo-action.
     pub(crate) const FIRST_ELSE_THEN: u32 = 1 << 8;
-    /// "First" must be in the graph if "then" is.
+    /// If `then` is required, `first` is included in the graph.
     pub(crate) const THEN_IMPLIES_FIRST_GRAPHED: u32 = 1 << 9;
-    /// "Then" must be in the graph if "first" is.
+    /// If `first` is required and runnable, `then` is included in the graph.
     pub(crate) const FIRST_IMPLIES_THEN_GRAPHED: u32 = 1 << 10;
-    /// Holds although one of the two is on a guest that the other runs.
+    /// The ordering is valid even between an action on a guest node and an action of that guest's
+    /// container.
     pub(crate) const GUEST_ALLOWED: u32 = 1 << 11;
-    /// Just one after the other.
+    /// The actions must not run concurrently, but are otherwise independent.
     pub(crate) const SERIALIZE: u32 = 1 << 12;
-    /// Only if both are on the same node.
+    /// The ordering applies only if both actions are on the same node.
     pub(crate) const IF_ON_SAME_NODE: u32 = 1 << 13;
-    /// Only if on the same node, or the first's migration target.
+    /// The ordering applies only if both actions are on the same node. For a `migrate_to`, the
+    /// migration target counts as its node.
     pub(crate) const IF_ON_SAME_NODE_OR_TARGET: u32 = 1 << 14;
-    /// "Then" cancels "first".
+    /// If `then` is required, `first` becomes optional.
     pub(crate) const THEN_CANCELS_FIRST: u32 = 1 << 15;
-    /// "Then" needs a number of such "firsts".
+    /// `then` is runnable only if a minimum number of its `first` actions with this flag are
+    /// runnable.
     pub(crate) const MIN_RUNNABLE: u32 = 1 << 16;
-    /// The inverse does not hold.
+    /// The ordering has no inverse (`symmetrical=false`).
     pub(crate) const ASYMMETRIC: u32 = 1 << 17;
-    /// Part of a probe's dependencies.
+    /// Orders the probe of a bundle's connection after the start of its container.
     pub(crate) const NESTED_PROBE: u32 = 1 << 18;
-    /// Only if both are on the same node and "first" is required.
+    /// The ordering applies only if both actions are on the same node and `first` is required.
     pub(crate) const IF_REQUIRED_ON_SAME_NODE: u32 = 1 << 19;
-    /// Only if "first" is stopped and started rather than migrated.
+    /// The ordering applies only if `first` is not replaced by a live migration.
     pub(crate) const IF_FIRST_UNMIGRATABLE: u32 = 1 << 20;
 }
 
-/// An edge to another action.
+/// An ordering edge to another action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Edge {
     pub(crate) other: ActionIx,
     pub(crate) flags: u32,
-    /// Looked at in the search for loops, or in the graph already.
+    /// `true` if the edge has been written to the transition graph.
     pub(crate) in_graph: bool,
 }
 
-/// An action.
+/// A resource operation, node operation or pseudo-action in the plan.
 #[derive(Clone, Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Action {
     pub(crate) resource: Option<ResourceIx>,
     pub(crate) node: Option<NodeIx>,
     pub(crate) task: Task,
-    /// Task and interval that the key is made of; `name` overrides both.
+    /// The task and interval in the action's operation key. If `name` is set, it is used as the key
+    /// instead.
     pub(crate) key: Key,
     pub(crate) name: Option<Box<str>>,
     pub(crate) reason: Option<Box<str>>,
@@ -81,7 +87,7 @@ pub(crate) struct Action {
     pub(crate) priority: i32,
     pub(crate) required_before: u32,
     pub(crate) runnable_before: u32,
-    // flags
+    // The following fields are the action's flags.
     pub(crate) optional: bool,
     pub(crate) runnable: bool,
     pub(crate) pseudo: bool,
@@ -89,12 +95,12 @@ pub(crate) struct Action {
     pub(crate) always_in_graph: bool,
     pub(crate) min_runnable: bool,
     pub(crate) migration_aborted: bool,
-    /// The DC does it by itself, whatever the state of the action's node.
+    /// `true` if the DC executes the action itself, regardless of the state of the action's node.
     pub(crate) on_dc: bool,
     pub(crate) reschedule: bool,
     pub(crate) in_graph: bool,
     pub(crate) processed: bool,
-    // relations
+    // The following fields are the action's ordering edges.
     pub(crate) before: Vec<Edge>,
     pub(crate) after: Vec<Edge>,
 }
@@ -103,7 +109,7 @@ pub(crate) struct Action {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Point {
     Action(ActionIx),
-    /// The resource's usual actions of this task, whichever there will be.
+    /// All non-recurring actions of a resource for this task, including those created later.
     Task(ResourceIx, Task),
 }
 
@@ -113,7 +119,7 @@ impl Point {
     }
 }
 
-/// An ordering whose sides may not be actions yet.
+/// An ordering that has not been resolved to edges between actions yet.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ordering {
     pub(crate) first: Point,
@@ -121,11 +127,11 @@ pub(crate) struct Ordering {
     pub(crate) flags: u32,
 }
 
-/// All actions and orderings.
+/// The store of all actions and orderings of a scheduler run.
 #[derive(Debug, Default)]
 pub(crate) struct Book {
     pub(crate) actions: Vec<Action>,
-    /// How often an action of a clone's instances was, or may have been, changed.
+    /// A counter that increases whenever an action in a clone or bundle may have changed.
     changes: u64,
     pub(crate) orderings: Vec<Ordering>,
     by_resource: Vec<Own>,
@@ -138,15 +144,15 @@ pub(crate) struct Book {
 struct Own {
     actions: Vec<ActionIx>,
     on: Place,
-    /// The clone that the resource is in, or else the bundle.
+    /// The enclosing clone or, if there is none, the enclosing bundle.
     whole: Option<ResourceIx>,
-    /// How many changes there had been when an action of what is in this clone or bundle was made or
-    /// changed last.
+    /// For a clone or bundle, the value of the `changes` counter when an action inside it was last
+    /// created or changed.
     changed_inside: u64,
 }
 
-/// Where actions are, so far as they need not be asked one by one: instances of clones, of which
-/// there are many, have theirs on one node.
+/// A summary of the nodes of a resource's actions. Clone instances usually have all their actions
+/// on one node, so lookups for other nodes can skip the scan.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Place {
     #[default]
@@ -183,21 +189,20 @@ impl std::ops::IndexMut<ActionIx> for Book {
     }
 }
 
-/// How many orderings, and actions, there may be for a resource. Room for more than there will be
-/// costs nothing, as no memory is taken before it is written to; growing, copying and what is left
-/// behind between other things do.
+/// The number of orderings to reserve per resource. Over-reserving is free, because untouched
+/// memory is not committed, whereas growing causes copies and fragmentation.
 const ORDERINGS_EXPECTED: usize = 16;
 const ACTIONS_EXPECTED: usize = 6;
 
 impl Book {
-    /// Makes room for what so many resources bring along.
+    /// Reserves capacity for the actions and orderings of `resources` resources.
     pub(crate) fn expect(&mut self, resources: usize) {
         self.orderings.reserve(resources * ORDERINGS_EXPECTED);
         self.actions.reserve(resources * ACTIONS_EXPECTED);
     }
 
-    /// Tells the state of the actions of all instances of a clone, or of a bundle's containers, and of what
-    /// is in them: as long as it is the same, none has changed.
+    /// Returns a version number that changes whenever an action inside the clone or bundle `whole`
+    /// may have changed.
     pub(crate) fn edition_of_instances(&self, whole: ResourceIx) -> u64 {
         self.by_resource.get(whole.position()).map_or(0, |own| own.changed_inside)
     }
@@ -209,22 +214,23 @@ impl Book {
         }
     }
 
-    /// What the document says of operations.
+    /// Returns the cache of operation definitions.
     pub(crate) fn operations(&self) -> &Operations {
         &self.operations
     }
 
-    /// What the document says of operations, where something may be asked for the first time.
+    /// Returns the cache of operation definitions, for lookups that may fill it.
     pub(crate) fn operations_mut(&mut self) -> &mut Operations {
         &mut self.operations
     }
 
-    /// The resource's actions, oldest first.
+    /// Returns a resource's actions, oldest first.
     pub(crate) fn of_resource(&self, resource: ResourceIx) -> &[ActionIx] {
         self.by_resource.get(resource.position()).map_or(&[], |own| &own.actions)
     }
 
-    /// The resource's actions with a key, newest first; those without a node match any node.
+    /// Returns a resource's actions with the given key, newest first. An action without a node
+    /// matches any node.
     pub(crate) fn matching(
         &self,
         resource: ResourceIx,
@@ -248,7 +254,7 @@ impl Book {
         let actions: &[ActionIx] = own.filter(may_match).map_or(&[], |own| &own.actions);
         actions.iter().rev().copied().filter(move |action| {
             let action = &self[*action];
-            // the cheapest questions first: there are many actions
+            // There are many actions, so do the cheapest comparisons first.
             (node.is_none() || action.node.is_none() || action.node == node)
                 && action.key.interval_ms == key.interval_ms
                 && action.key.task == key.task
@@ -256,7 +262,7 @@ impl Book {
         })
     }
 
-    /// As `matching`, only exact nodes.
+    /// Returns a resource's newest action that has the given key and is on exactly `node`.
     pub(crate) fn matching_exactly(
         &self,
         resource: ResourceIx,
@@ -269,8 +275,8 @@ impl Book {
         })
     }
 
-    /// The newest action of a resource with a task, on a node if that is given: one that is on no node
-    /// says nothing about any.
+    /// Returns a resource's newest non-recurring action for a task. If `node` is given, the action
+    /// must be on exactly that node.
     pub(crate) fn first_action(
         &self,
         resource: ResourceIx,
@@ -281,7 +287,7 @@ impl Book {
         found.find(|action| node.is_none() || self[*action].node == node)
     }
 
-    /// Finds or makes an action of a resource.
+    /// Finds or creates an action of a resource.
     pub(crate) fn action(
         &mut self,
         cluster: &mut Cluster,
@@ -291,7 +297,7 @@ impl Book {
         node: Option<NodeIx>,
         optional: bool,
     ) -> ActionIx {
-        // asked for on no node in particular, the one that was there first is meant
+        // If several actions match, as when no node is given, use the oldest.
         let found = self.all_matching(resource, key, node).last();
         let index = match found {
             Some(index) => {
@@ -306,7 +312,7 @@ impl Book {
         index
     }
 
-    /// Finds or makes the usual non-recurring action.
+    /// Finds or creates a non-recurring action of a resource.
     pub(crate) fn simple(
         &mut self,
         cluster: &mut Cluster,
@@ -318,7 +324,7 @@ impl Book {
         self.action(cluster, resource, Key::once(task), task, node, optional)
     }
 
-    /// Finds or makes a pseudo-action of a resource.
+    /// Finds or creates a pseudo-action of a resource.
     pub(crate) fn pseudo(
         &mut self,
         cluster: &mut Cluster,
@@ -336,7 +342,7 @@ impl Book {
         index
     }
 
-    /// Finds or makes an action without a resource, by its whole name.
+    /// Finds or creates an action that has no resource, identified by its full name.
     pub(crate) fn named(
         &mut self,
         cluster: &mut Cluster,
@@ -358,7 +364,7 @@ impl Book {
         index
     }
 
-    /// Finds an action without a resource.
+    /// Finds an action that has no resource by its full name.
     pub(crate) fn find_named(&self, name: &str) -> Option<ActionIx> {
         self.singletons.get(name).copied()
     }
@@ -422,7 +428,7 @@ impl Book {
         index
     }
 
-    /// Brings an action's flags up to date with what its resource and node allow.
+    /// Updates an action's optional and runnable flags from the state of its resource and node.
     fn refresh(&mut self, cluster: &mut Cluster, index: ActionIx, optional: bool) {
         let action = &self[index];
         let Some(resource) = action.resource else { return };
@@ -474,7 +480,7 @@ impl Book {
         }
         if self[index].needs == Requires::Nothing {
             self[index].reason = None;
-            // a guest on a host that is lost and can't be fenced is out of reach
+            // A guest is unreachable if its host is lost and cannot be fenced.
             self[index].runnable = !cluster.is_guest(node) || cluster.can_fence(Some(node));
             return;
         }
@@ -486,7 +492,8 @@ impl Book {
                     self.block(index, "quorum freeze");
                 }
             }
-            // all nodes here are fenced, and with them what starts depend on
+            // With the `fence` policy the action stays runnable, because all nodes of this
+            // partition are fenced anyway.
             QuorumPolicy::Ignore | QuorumPolicy::Demote | QuorumPolicy::Fence => {
                 self[index].runnable = true;
             }
@@ -512,7 +519,8 @@ impl Book {
         }
     }
 
-    /// Makes existing actions fit a resource that will run nowhere.
+    /// Updates the existing actions of a resource that will not run anywhere: stops become
+    /// required, and starts and normal monitors become unrunnable.
     pub(crate) fn stop_for_good(&mut self, resource: ResourceIx) {
         for action in self.of_resource(resource).to_vec() {
             let action = &mut self[action];
@@ -528,13 +536,13 @@ impl Book {
         }
     }
 
-    /// Makes an action unrunnable and says why.
+    /// Makes an action unrunnable and records the reason.
     pub(crate) fn block(&mut self, index: ActionIx, reason: &str) {
         self[index].runnable = false;
         self[index].reason = Some(reason.into());
     }
 
-    /// Sets a reason; an older one stays unless `overwrite`.
+    /// Sets an action's reason. An existing reason is kept unless `overwrite` is set.
     pub(crate) fn set_reason(&mut self, index: ActionIx, reason: &str, overwrite: bool) {
         if overwrite || self[index].reason.is_none() {
             self[index].reason = Some(reason.into());
@@ -549,7 +557,7 @@ impl Book {
         self.orderings.push(Ordering { first, then, flags });
     }
 
-    /// Adds an ordering between the usual actions of two resources.
+    /// Adds an ordering between two resources' non-recurring actions.
     pub(crate) fn order_tasks(
         &mut self,
         first: (ResourceIx, Task),
@@ -559,7 +567,7 @@ impl Book {
         self.order(Point::of(first.0, first.1), Point::of(then.0, then.1), flags);
     }
 
-    /// Whose actions a side of an ordering stands for.
+    /// Returns the resource on one side of an ordering.
     pub(crate) fn resource_at(&self, point: Point) -> Option<ResourceIx> {
         match point {
             Point::Action(action) => self[action].resource,
@@ -567,7 +575,7 @@ impl Book {
         }
     }
 
-    /// What the actions of a side of an ordering do.
+    /// Returns the task on one side of an ordering.
     pub(crate) fn task_at(&self, point: Point) -> Task {
         match point {
             Point::Action(action) => self[action].task,
@@ -575,7 +583,7 @@ impl Book {
         }
     }
 
-    /// The actions that a side of an ordering stands for, newest first.
+    /// Returns the actions on one side of an ordering, newest first.
     pub(crate) fn at(&self, point: Point) -> Few<ActionIx> {
         match point {
             Point::Action(action) => Few::from_buf([action]),
@@ -583,7 +591,8 @@ impl Book {
         }
     }
 
-    /// Orders two actions at once; false when they already were, the same way.
+    /// Adds an edge between two actions immediately. Returns `false` if nothing was added, for
+    /// example because an edge with one of these flags exists.
     pub(crate) fn order_actions(&mut self, first: ActionIx, then: ActionIx, flags: u32) -> bool {
         if flags == 0 || first == then {
             return false;
@@ -597,7 +606,7 @@ impl Book {
         true
     }
 
-    /// The action's key as it stands in graphs.
+    /// Returns an action's operation key as written in the graph.
     pub(crate) fn key_text(&self, cluster: &Cluster, index: ActionIx) -> String {
         let action = &self[index];
         match (&action.name, action.resource) {
@@ -607,7 +616,8 @@ impl Book {
         }
     }
 
-    /// Marks a node as not to be trusted and plans its fencing.
+    /// Marks a node as unclean and schedules its fencing. A guest node is fenced by recovering its
+    /// container.
     pub(crate) fn fence_node(
         &mut self,
         cluster: &mut Cluster,
@@ -625,7 +635,8 @@ impl Book {
                         Level::Warning,
                         format!("Guest node {name} will be fenced (by recovering its guest resource {container_id}): {reason}"),
                     );
-                    // we don't mark it unclean: its connection's stop tells when it is down
+                    // Do not mark the guest as unclean, because the stop of its connection shows
+                    // when it is down.
                     cluster[node].requires_reset = true;
                     cluster[container].failed = true;
                     cluster[container].stop_if_failed = true;
@@ -641,7 +652,8 @@ impl Book {
         if let Some(connection) = cluster[node].connection.filter(|_| cluster[node].remote)
             && cluster[connection].removed_filler
         {
-            // the guest has been removed with its container: only its connection is left to stop
+            // The guest and its container were removed from the configuration, so only its
+            // connection remains to be stopped.
             cluster[connection].failed = true;
             cluster[connection].stop_if_failed = true;
             return;
@@ -676,7 +688,7 @@ impl Book {
         if cluster.can_fence(Some(node)) { "will be fenced" } else { "is unclean" }
     }
 
-    /// Finds or makes the fencing action of a node.
+    /// Finds or creates the fencing action of a node.
     pub(crate) fn fencing(
         &mut self,
         cluster: &mut Cluster,
@@ -723,7 +735,7 @@ impl Book {
         index
     }
 
-    /// Plans the clearing of a resource's fail count on a node.
+    /// Schedules clearing a resource's fail count on a node.
     pub(crate) fn clear_fail_count(
         &mut self,
         cluster: &mut Cluster,
@@ -737,7 +749,7 @@ impl Book {
         index
     }
 
-    /// Names what blocks or requires an action: `RESOURCE TASK`.
+    /// Describes an action for use in a reason text, usually as `RESOURCE TASK`.
     pub(crate) fn describe(&self, cluster: &Cluster, index: ActionIx) -> String {
         let action = &self[index];
         match action.resource {
@@ -748,13 +760,13 @@ impl Book {
     }
 }
 
-/// Puts an operation's key together.
+/// Formats an operation key: `RESOURCE_TASK_INTERVAL`.
 pub(crate) fn key_text(resource: &str, key: Key) -> String {
     let interval = if key.interval_ms == 0 { "0" } else { &key.interval_ms.to_string() };
     [resource, "_", key.task.name(), "_", interval].concat()
 }
 
-/// All actions there are now, the newest first.
+/// Returns the indices of all existing actions, newest first.
 pub(crate) fn newest_first(book: &Book) -> Vec<ActionIx> {
     (0..book.actions.len()).rev().map(ActionIx::at).collect()
 }

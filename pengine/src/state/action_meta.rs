@@ -1,5 +1,5 @@
-//! The meta-attributes of an action: what the document says of its operation, which all actions of
-//! that operation share, and what is said of this one.
+//! The meta-attributes of an action: shared values from its operation's definition, plus values
+//! specific to the action.
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -16,40 +16,38 @@ use crate::state::operation;
 
 type Text = Cow<'static, str>;
 
-/// Names with values, each name once.
+/// The meta-attributes of one action. Each name occurs once.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ActionMeta {
     of_operation: Arc<Pairs>,
-    /// They go before what the operation has.
+    /// The action's own values, which override those of the operation.
     own: Vec<(Text, Text)>,
 }
 
 impl ActionMeta {
-    /// Returns a value.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         let own = self.own.iter().find(|(known, _)| known == name).map(|(_, value)| &**value);
         own.or_else(|| self.of_operation.get(name).map(String::as_str))
     }
 
-    /// Tells whether there is a value.
     pub(crate) fn contains(&self, name: &str) -> bool {
         self.get(name).is_some()
     }
 
-    /// Sets a value.
+    /// Sets a value for this action only.
     pub(crate) fn insert(&mut self, name: impl Into<Text>, value: impl Into<Text>) {
         let (name, value) = (name.into(), value.into());
         match self.own.iter_mut().find(|(known, _)| *known == name) {
             Some((_, known)) => *known = value,
             None => {
-                // mostly there is this one and no more
+                // Most actions have only one own value, so reserve exactly one slot at first.
                 self.own.reserve_exact(usize::from(self.own.is_empty()));
                 self.own.push((name, value));
             }
         }
     }
 
-    /// Sets a value where there is none.
+    /// Sets a value unless the name already has one.
     pub(crate) fn insert_missing(&mut self, name: impl Into<Text>, value: impl Into<Text>) {
         let name = name.into();
         if !self.contains(&name) {
@@ -57,14 +55,14 @@ impl ActionMeta {
         }
     }
 
-    /// Sets all these values.
+    /// Sets all of the given values, replacing existing ones.
     pub(crate) fn extend(&mut self, pairs: &Pairs) {
         for (name, value) in pairs {
             self.insert(name.clone(), value.clone());
         }
     }
 
-    /// Returns names and values in no order.
+    /// Returns all names and values, in arbitrary order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         let is_own = |name: &str| self.own.iter().any(|(known, _)| known == name);
         let shared = self.of_operation.iter().filter(move |(name, _)| !is_own(name));
@@ -73,22 +71,22 @@ impl ActionMeta {
     }
 }
 
-/// What the document says of operations, so far as it was asked.
+/// A lazily filled cache of the operation definitions in the CIB.
 #[derive(Debug, Default)]
 pub(crate) struct Operations(BTreeMap<(usize, Key), Operation>);
 
-/// One operation of a resource; a clone's instances are one resource to the document.
+/// The cached definition of one operation. All instances of a clone share it.
 #[derive(Debug)]
 struct Operation {
-    /// It is named by its address, so it must stay.
+    /// The resource's element. It is kept alive because its address is the cache key.
     _resource: Arc<Element>,
     entry: Option<Arc<Element>>,
-    /// None where rules ask for the node.
+    /// The meta-attributes, or `None` if rules make them depend on the node.
     meta: Option<Arc<Pairs>>,
 }
 
 impl Operations {
-    /// The meta-attributes that an operation has on a node.
+    /// Returns the meta-attributes of an operation on a node.
     pub(crate) fn meta(
         &mut self,
         cluster: &Cluster,
@@ -115,7 +113,7 @@ impl Operations {
         ActionMeta { of_operation, own: Vec::new() }
     }
 
-    /// The entry in the document for an operation, if there is one.
+    /// Returns the `op` element that defines an operation, if there is one.
     pub(crate) fn entry(
         &self,
         cluster: &Cluster,

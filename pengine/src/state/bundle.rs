@@ -3,20 +3,20 @@
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::state::cluster::{Cluster, Variant};
 
-/// The program that runs containers.
+/// The container runtime of a bundle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Launcher {
     Docker,
     Podman,
-    /// No longer made, but old documents name it.
+    /// Discontinued, but still found in old CIBs.
     Rkt,
 }
 
 impl Launcher {
-    /// All of them, in the order in which a bundle's element is searched for one.
+    /// All runtimes, in the order in which a bundle's element is searched for them.
     pub(crate) const ALL: [Self; 3] = [Self::Docker, Self::Rkt, Self::Podman];
 
-    /// Its element's name, which is its agent's, too.
+    /// Returns the name of the runtime's XML element, which is also the name of its agent.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Docker => "docker",
@@ -26,47 +26,47 @@ impl Launcher {
     }
 }
 
-/// One container of a bundle and what belongs to it.
+/// One container of a bundle, with its associated resources and node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Replica {
     pub(crate) number: usize,
     pub(crate) address: Option<String>,
     pub(crate) container: ResourceIx,
     pub(crate) ip: Option<ResourceIx>,
-    /// The connection to the executor inside.
+    /// The connection to the executor inside the container.
     pub(crate) remote: Option<ResourceIx>,
-    /// The instance of the primitive inside.
+    /// The instance of the primitive that runs inside the container.
     pub(crate) child: Option<ResourceIx>,
-    /// The node that the connection makes.
+    /// The bundle node that the connection provides.
     pub(crate) node: Option<NodeIx>,
 }
 
 impl Replica {
-    /// What is started beside the instance inside: address, container, connection.
+    /// Returns the replica's implicit resources: its IP address, container and connection.
     pub(crate) fn shell(&self) -> impl Iterator<Item = ResourceIx> {
         [self.ip, Some(self.container), self.remote].into_iter().flatten()
     }
 }
 
-/// A bundle's own part.
+/// The bundle-specific data of a resource.
 #[derive(Clone, Debug)]
 pub(crate) struct Bundle {
     pub(crate) replicas: Vec<Replica>,
     pub(crate) per_host: usize,
-    /// The clone made of the primitive inside.
+    /// The implicit clone that wraps the bundled primitive.
     pub(crate) child: Option<ResourceIx>,
     pub(crate) image: String,
 }
 
 impl Bundle {
-    /// The containers, in the order of their numbers.
+    /// Returns the containers in replica order.
     pub(crate) fn containers(&self) -> Vec<ResourceIx> {
         self.replicas.iter().map(|replica| replica.container).collect()
     }
 }
 
 impl Cluster {
-    /// The bundle's own part.
+    /// Returns the bundle-specific data if the resource is a bundle.
     pub(crate) fn bundle(&self, resource: ResourceIx) -> Option<&Bundle> {
         match &self[resource].variant {
             Variant::Bundle(bundle) => Some(bundle),
@@ -74,7 +74,7 @@ impl Cluster {
         }
     }
 
-    /// The replica that a part of a bundle belongs to.
+    /// Returns the replica that a part of a bundle belongs to.
     pub(crate) fn replica_of(&self, part: ResourceIx) -> Option<&Replica> {
         let bundle = self.bundle(self.bundle_of(part)?)?;
         bundle
@@ -83,12 +83,12 @@ impl Cluster {
             .find(|replica| replica.child == Some(part) || replica.shell().any(|own| own == part))
     }
 
-    /// Tells whether a resource is the container of a bundle's replica.
+    /// Returns `true` if a resource is the container of a bundle replica.
     pub(crate) fn is_bundle_container(&self, resource: ResourceIx) -> bool {
         self.replica_of(resource).is_some_and(|replica| replica.container == resource)
     }
 
-    /// Whether a bundle is active: any replica (or all) has an active part.
+    /// Returns `true` if any part of a bundle is active or, with `all`, if every part is.
     pub(crate) fn active_bundle(&self, resource: ResourceIx, all: bool) -> bool {
         let Some(bundle) = self.bundle(resource) else { return false };
         for replica in &bundle.replicas {

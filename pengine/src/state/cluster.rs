@@ -1,4 +1,4 @@
-//! Nodes, resources and properties, with what the status section says about them.
+//! The scheduler's model of nodes, resources and cluster properties, including their current state.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::basics::list_sort::compare_names;
 use crate::basics::role::Role;
 use crate::basics::rules::{Context, NextChange, Pairs, Zone};
 
-/// What happens in a partition without quorum.
+/// The values of `no-quorum-policy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum QuorumPolicy {
     Stop,
@@ -22,7 +22,7 @@ pub(crate) enum QuorumPolicy {
     Fence,
 }
 
-/// How capacity is taken into account.
+/// The values of `placement-strategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Placement {
     Default,
@@ -31,7 +31,7 @@ pub(crate) enum Placement {
     Balanced,
 }
 
-/// How node health attributes become scores.
+/// The values of `node-health-strategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HealthStrategy {
     None,
@@ -41,7 +41,7 @@ pub(crate) enum HealthStrategy {
     MigrateOnRed,
 }
 
-/// Cluster properties.
+/// The parsed cluster properties.
 #[derive(Clone, Debug)]
 pub(crate) struct Properties {
     pub(crate) all: Pairs,
@@ -70,17 +70,17 @@ pub(crate) struct Properties {
     pub(crate) health_base: i64,
 }
 
-/// A node.
+/// The configuration and current state of a node.
 #[derive(Clone, Debug, Default)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts of the status")]
 pub(crate) struct Node {
     pub(crate) id: String,
     pub(crate) name: String,
-    /// Runs the remote executor only (a remote, guest or bundle node).
+    /// `true` for a remote, guest or bundle node, which runs only the remote executor.
     pub(crate) remote: bool,
-    /// An entry that can never run resources.
+    /// `true` for a node of type `ping`, which can never run resources.
     pub(crate) ping: bool,
-    /// Runs only what is meant for it: the inside of a bundle's container.
+    /// `true` for a bundle node, which runs only its bundled resource.
     pub(crate) exclusive: bool,
     pub(crate) score: Score,
     pub(crate) attributes: Pairs,
@@ -90,13 +90,14 @@ pub(crate) struct Node {
     pub(crate) standby_on_fail: bool,
     pub(crate) pending: bool,
     pub(crate) unclean: bool,
-    /// No status of it was seen since the cluster came up.
+    /// `true` if no status of the node has been seen since the cluster started.
     pub(crate) unseen: bool,
     pub(crate) shutdown: bool,
     pub(crate) expected_up: bool,
     pub(crate) dc: bool,
     pub(crate) maintenance: bool,
-    /// Its history lists the resources that it left running when it was stopped.
+    /// `true` if the node's history lists resources that were left running when the cluster was
+    /// stopped on it.
     pub(crate) left_running: bool,
     pub(crate) discovery: bool,
     pub(crate) requires_reset: bool,
@@ -106,13 +107,13 @@ pub(crate) struct Node {
     /// The connection resource of a remote node.
     pub(crate) connection: Option<ResourceIx>,
     pub(crate) running: Vec<ResourceIx>,
-    /// Sum of priorities of what runs here.
+    /// The sum of the priorities of the resources running on the node.
     pub(crate) priority: i64,
-    /// Feature set of its daemons, where known.
+    /// The feature set of the node's daemons, if known.
     pub(crate) feature_set: Option<String>,
 }
 
-/// What clones need beyond what every resource has.
+/// The clone-specific data of a resource.
 #[derive(Clone, Debug)]
 pub(crate) struct CloneInfo {
     pub(crate) max: usize,
@@ -122,13 +123,13 @@ pub(crate) struct CloneInfo {
     pub(crate) promoted_max: usize,
     pub(crate) promoted_node_max: usize,
     pub(crate) ordered: bool,
-    /// Instances made so far, those for leftover histories included.
+    /// The number of instances created so far, including orphan instances.
     pub(crate) total: usize,
-    /// Number that made the first instance's name.
+    /// `true` if the clone's instances are groups.
     pub(crate) stateful_children: bool,
 }
 
-/// The kinds of resources.
+/// The kind of a resource, with its kind-specific data.
 #[derive(Clone, Debug)]
 pub(crate) enum Variant {
     Primitive,
@@ -137,12 +138,13 @@ pub(crate) enum Variant {
     Bundle(Box<crate::state::bundle::Bundle>),
 }
 
-/// A resource.
+/// The configuration, current state and target state of a resource.
 #[derive(Clone, Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Resource {
     pub(crate) id: String,
-    /// Name in the history, where that has none of the instance's number or another one.
+    /// The id used in the operation history, if it differs from `id` because the instance number is
+    /// missing or different.
     pub(crate) history_name: Option<Box<str>>,
     pub(crate) xml: Arc<Element>,
     pub(crate) variant: Variant,
@@ -158,7 +160,7 @@ pub(crate) struct Resource {
     pub(crate) multiple_active: MultipleActive,
     pub(crate) requires: Requires,
     pub(crate) restart_on_dependency: bool,
-    // flags
+    // The following fields are the resource's flags.
     pub(crate) managed: bool,
     pub(crate) blocked: bool,
     pub(crate) maintenance: bool,
@@ -181,7 +183,7 @@ pub(crate) struct Resource {
     pub(crate) reload: bool,
     pub(crate) start_pending: bool,
     pub(crate) stop_unexpected: bool,
-    // status
+    // The following fields are the resource's state.
     pub(crate) role: Role,
     pub(crate) next_role: Role,
     pub(crate) running_on: Vec<NodeIx>,
@@ -193,15 +195,16 @@ pub(crate) struct Resource {
     pub(crate) pending_task: Option<Box<str>>,
     pub(crate) lock_node: Option<NodeIx>,
     pub(crate) lock_time: i64,
-    /// The resource that launches this one (of a guest's or bundle's connection).
+    /// The resource that this resource runs inside, such as the VM or container of a guest
+    /// connection.
     pub(crate) container: Option<ResourceIx>,
-    /// What this one launches.
+    /// The resources that run inside this resource.
     pub(crate) fillers: Vec<ResourceIx>,
-    /// Where the container of a bundle's connection will be, once that is decided.
+    /// For a bundle's connection, the node that its container is assigned to.
     pub(crate) container_host: Option<NodeIx>,
 }
 
-/// What `multiple-active` asks for.
+/// The values of the `multiple-active` meta-attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MultipleActive {
     StopStart,
@@ -210,7 +213,7 @@ pub(crate) enum MultipleActive {
     StopUnexpected,
 }
 
-/// What `requires` asks for.
+/// The values of the `requires` meta-attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Requires {
     Nothing,
@@ -293,7 +296,7 @@ impl Resource {
         matches!(self.variant, Variant::Bundle(_))
     }
 
-    /// Tells whether it is a clone or bundle, whose children are instances.
+    /// Returns `true` for a clone or bundle, but not for a group.
     pub(crate) fn is_collective(&self) -> bool {
         self.is_clone() || self.is_bundle()
     }
@@ -305,7 +308,7 @@ impl Resource {
         }
     }
 
-    /// Tells whether it is a promotable clone itself.
+    /// Returns `true` for a promotable clone, but not for its instances.
     pub(crate) fn promotable(&self) -> bool {
         self.clone_info().is_some_and(|info| info.promotable)
     }
@@ -322,34 +325,34 @@ impl Resource {
         self.xml.get("type").unwrap_or_default()
     }
 
-    /// The name that histories use.
+    /// Returns the id used in the operation history.
     pub(crate) fn history_id(&self) -> &str {
         self.history_name.as_deref().unwrap_or(&self.id)
     }
 }
 
-/// The unpacked cluster.
+/// The cluster's configuration and state, as unpacked from the CIB.
 #[derive(Debug)]
 pub(crate) struct Cluster {
     pub(crate) document: Arc<Element>,
-    /// Seconds since the epoch.
+    /// The time for which the plan is made, in seconds since the epoch.
     pub(crate) now: i64,
-    /// Where that is, and where the document's times are.
+    /// The UTC offsets of `now` and of times in the CIB.
     pub(crate) zone: Zone,
     pub(crate) properties: Properties,
     pub(crate) quorate: bool,
     pub(crate) has_fencing_device: bool,
     pub(crate) has_unfencing: bool,
     pub(crate) nodes: Vec<Node>,
-    /// Sorted by name.
+    /// The indices of all nodes, sorted by name.
     pub(crate) node_order: Vec<NodeIx>,
     pub(crate) node_by_id: BTreeMap<String, NodeIx>,
     pub(crate) node_by_name: BTreeMap<String, NodeIx>,
     pub(crate) resources: Vec<Resource>,
-    /// In the order of assignment.
+    /// The top-level resources, in assignment order.
     pub(crate) top: Vec<ResourceIx>,
     pub(crate) resource_by_id: BTreeMap<String, ResourceIx>,
-    /// Tags and templates: name to the ids they stand for.
+    /// The ids of the members of each tag.
     pub(crate) tags: BTreeMap<String, Vec<String>>,
     pub(crate) templates: BTreeMap<String, Vec<String>>,
     pub(crate) tickets: BTreeMap<String, Ticket>,
@@ -357,17 +360,18 @@ pub(crate) struct Cluster {
     pub(crate) recheck_by: Option<i64>,
     pub(crate) blocked_count: usize,
     pub(crate) disabled_count: usize,
-    /// Monitors, by their entries, whose failure does not count any more and that begin anew: executorss
-    /// report changes only, so that nobody would know it is well again.
+    /// The resource, node and history entry id of each monitor whose failure has expired. These
+    /// monitors are restarted, because executors report only changes and a recovery would otherwise
+    /// go unnoticed.
     pub(crate) forgiven: Vec<(ResourceIx, NodeIx, String)>,
-    /// Comparisons of parameters that need to know where containers will be.
+    /// The parameter checks that must wait until containers have been assigned.
     pub(crate) deferred_checks: Vec<crate::state::host_address::DeferredCheck>,
-    /// Containers to stop once it is known where they run.
+    /// The containers to stop once their current node is known.
     pub(crate) stop_needed: Vec<ResourceIx>,
     pub(crate) dc: Option<NodeIx>,
     pub(crate) messages: Vec<crate::basics::plan::Message>,
     pub(crate) topology: bool,
-    /// As in [`crate::Options`].
+    /// `true` if secrets in the CIB may be masked. See [`crate::Options`].
     pub(crate) secrets_are_masked: bool,
 }
 
@@ -409,7 +413,7 @@ impl std::ops::IndexMut<ResourceIx> for Cluster {
 }
 
 impl Cluster {
-    /// Adds a node, keeping the order by name.
+    /// Adds a node, keeping `node_order` sorted.
     pub(crate) fn add_node(&mut self, node: Node) -> NodeIx {
         let index = NodeIx::at(self.nodes.len());
         self.node_by_id.insert(node.id.clone(), index);
@@ -424,7 +428,6 @@ impl Cluster {
         index
     }
 
-    /// Adds a resource.
     pub(crate) fn add_resource(&mut self, resource: Resource) -> ResourceIx {
         let index = ResourceIx::at(self.resources.len());
         self.resource_by_id.entry(resource.id.clone()).or_insert(index);
@@ -432,14 +435,15 @@ impl Cluster {
         index
     }
 
-    /// Finds a node by id or name.
+    /// Finds a node by id or, failing that, by name.
     pub(crate) fn find_node(&self, id: Option<&str>, name: Option<&str>) -> Option<NodeIx> {
         id.and_then(|id| self.node_by_id.get(id))
             .or_else(|| name.and_then(|name| self.node_by_name.get(name)))
             .copied()
     }
 
-    /// The outermost resource; a bundle counts only `with_bundles`.
+    /// Returns a resource's top-level ancestor, or the resource itself. Stops below a bundle unless
+    /// `with_bundles` is set.
     pub(crate) fn uppermost(&self, resource: ResourceIx, with_bundles: bool) -> ResourceIx {
         let mut at = resource;
         while let Some(parent) = self[at].parent {
@@ -451,7 +455,7 @@ impl Cluster {
         at
     }
 
-    /// A resource and all below it, parents first.
+    /// Returns a resource and all its descendants, parents first.
     pub(crate) fn family(&self, resource: ResourceIx) -> Few<ResourceIx> {
         if self[resource].children.is_empty() {
             return Few::from_buf([resource]);
@@ -465,13 +469,14 @@ impl Cluster {
         Few::from_vec(found)
     }
 
-    /// Returns the group that a resource is in, unless it is the first member: that one leads the group.
+    /// Returns a resource's group, or `None` if the resource is the group's first member or is not
+    /// in a group.
     pub(crate) fn followed_group(&self, resource: ResourceIx) -> Option<ResourceIx> {
         let group = self[resource].parent.filter(|parent| self[*parent].is_group())?;
         (self[group].children.first() != Some(&resource)).then_some(group)
     }
 
-    /// Tells whether a resource is in another, at any depth.
+    /// Returns `true` if `resource` is a descendant of `whole`.
     pub(crate) fn is_inside(&self, resource: ResourceIx, whole: ResourceIx) -> bool {
         let mut above = self[resource].parent;
         while let Some(parent) = above {
@@ -483,12 +488,12 @@ impl Cluster {
         false
     }
 
-    /// Tells whether the resource is an instance, or in an instance, of an anonymous clone.
+    /// Returns `true` if a resource is part of an anonymous clone.
     pub(crate) fn anonymous(&self, resource: ResourceIx) -> bool {
         self.clone_of(resource).is_some_and(|clone| !self[clone].unique)
     }
 
-    /// The clone that the resource is in.
+    /// Returns the clone that contains a resource.
     pub(crate) fn clone_of(&self, resource: ResourceIx) -> Option<ResourceIx> {
         let mut at = self[resource].parent;
         while let Some(parent) = at {
@@ -500,7 +505,7 @@ impl Cluster {
         None
     }
 
-    /// The bundle that the resource is in.
+    /// Returns the bundle that contains a resource.
     pub(crate) fn bundle_of(&self, resource: ResourceIx) -> Option<ResourceIx> {
         let mut at = self[resource].parent;
         while let Some(parent) = at {
@@ -512,35 +517,38 @@ impl Cluster {
         None
     }
 
-    /// A guest node runs inside a resource.
+    /// Returns `true` for a guest or bundle node, which runs inside a resource.
     pub(crate) fn is_guest(&self, node: NodeIx) -> bool {
         self.guest_container(node).is_some()
     }
 
-    /// The resource that a guest node runs in.
+    /// Returns the resource that a guest node runs in.
     pub(crate) fn guest_container(&self, node: NodeIx) -> Option<ResourceIx> {
         let node = &self[node];
         if node.remote { node.connection.and_then(|c| self[c].container) } else { None }
     }
 
-    /// A remote node that is no guest.
+    /// Returns `true` for a remote node that is not a guest.
     pub(crate) fn is_remote_node(&self, node: NodeIx) -> bool {
         self[node].remote && self.guest_container(node).is_none()
     }
 
-    /// A bundle's node runs inside a bundle's container.
+    /// Returns `true` for the node inside a bundle's container.
     pub(crate) fn is_bundle_node(&self, node: NodeIx) -> bool {
         self[node].remote
             && self[node].connection.is_some_and(|connection| self.bundle_of(connection).is_some())
     }
 
-    /// The node that a resource is seen to be active on; of several the first one, or the first clean
-    /// and online one if nobody need be fenced for the resource.
+    /// Returns the node on which a resource is active.
+    ///
+    /// If there are several, returns the source of a partial migration or else the first. A
+    /// resource that does not require fencing prefers a clean, online node.
     pub(crate) fn current_node(&self, resource: ResourceIx) -> Option<NodeIx> {
         self.active_node(resource).0
     }
 
-    /// The preferred active node, and how many active nodes there are (all, clean ones).
+    /// Returns the same node as `current_node`, the number of nodes on which the resource is
+    /// active, and the number of those that are clean and online.
     pub(crate) fn active_node(&self, resource: ResourceIx) -> (Option<NodeIx>, usize, usize) {
         let rsc = &self[resource];
         let (mut active, mut all, mut clean) = (None, 0, 0);
@@ -574,7 +582,7 @@ impl Cluster {
         (active, all, clean)
     }
 
-    /// The nodes that a bundle's containers are active on, in the order of the replicas.
+    /// Returns the nodes on which a bundle's containers are active, in replica order.
     fn nodes_of_containers(&self, bundle: &crate::state::bundle::Bundle) -> Vec<NodeIx> {
         let mut found = Vec::new();
         for node in bundle.containers().into_iter().flat_map(|one| &self[one].running_on) {
@@ -585,15 +593,15 @@ impl Cluster {
         found
     }
 
-    /// On how many nodes a resource counts as active: a node that is going to be fenced, or is off,
-    /// doesn't count unless the fencing is for what the resource itself requires.
+    /// Returns the number of nodes on which a resource counts as active. Unclean and offline nodes
+    /// count only if the resource requires fencing or unfencing.
     pub(crate) fn counted_active(&self, resource: ResourceIx) -> usize {
         let (_, all, clean) = self.active_node(resource);
         let fenced = matches!(self[resource].requires, Requires::Fencing | Requires::Unfencing);
         if fenced { all } else { clean }
     }
 
-    /// Nodes the resource (or what it contains) is active on.
+    /// Returns the nodes on which a resource or any of its descendants is active.
     pub(crate) fn active_nodes(&self, resource: ResourceIx) -> Vec<NodeIx> {
         if self[resource].is_primitive() {
             return self[resource].running_on.clone();
@@ -611,7 +619,7 @@ impl Cluster {
         found
     }
 
-    /// Tells whether a resource is active; `all`: every part of it.
+    /// Returns `true` if any part of a resource is active or, with `all`, if every part is.
     pub(crate) fn is_active(&self, resource: ResourceIx, all: bool) -> bool {
         let rsc = &self[resource];
         match rsc.variant {
@@ -637,13 +645,13 @@ impl Cluster {
         }
     }
 
-    /// Tells whether a resource, or anything in it, is blocked by a failure.
+    /// Returns `true` if a resource or any of its descendants is blocked.
     pub(crate) fn is_blocked(&self, resource: ResourceIx) -> bool {
         let one = &self[resource];
         one.blocked || one.children.iter().any(|child| self.is_blocked(*child))
     }
 
-    /// How many instances of a clone or bundle may be on one node.
+    /// Returns the maximum number of instances of a clone or bundle per node.
     pub(crate) fn instances_per_node(&self, resource: ResourceIx) -> usize {
         match &self[resource].variant {
             Variant::Clone(info) => info.node_max,
@@ -652,7 +660,8 @@ impl Cluster {
         }
     }
 
-    /// A resource's role as others see it: the highest of its children's.
+    /// Returns a resource's current role if `current` is set, and its next role otherwise. A parent
+    /// has the highest role of its children.
     pub(crate) fn role_of(&self, resource: ResourceIx, current: bool) -> Role {
         let rsc = &self[resource];
         if rsc.is_primitive() {
@@ -661,7 +670,7 @@ impl Cluster {
         rsc.children.iter().map(|child| self.role_of(*child, current)).max().unwrap_or_default()
     }
 
-    /// The context for rules that know no node.
+    /// Returns a context for evaluating rules without a node.
     pub(crate) fn context(&self) -> Context<'_> {
         Context {
             now: self.now,
@@ -671,19 +680,20 @@ impl Cluster {
         }
     }
 
-    /// Notes a moment at which the plan may change by itself.
+    /// Records a future time at which the plan may change without a CIB change. The earliest such
+    /// time is kept.
     pub(crate) fn recheck(&mut self, when: i64) {
         if when > self.now && self.recheck_by.is_none_or(|known| when < known) {
             self.recheck_by = Some(when);
         }
     }
 
-    /// Tells whether the cluster can fence the node.
+    /// Returns `true` if the cluster can fence the node.
     pub(crate) fn can_fence(&self, node: Option<NodeIx>) -> bool {
         if let Some(node) = node
             && let Some(container) = self.guest_container(node)
         {
-            // by stopping its container, or its host
+            // A guest is fenced by stopping its container or by fencing its host.
             let mut hosts = self[container].running_on.iter();
             return hosts.all(|host| self[*host].online || self.can_fence(Some(*host)));
         }
@@ -695,18 +705,19 @@ impl Cluster {
             || node.is_some_and(|node| self[node].online)
     }
 
-    /// A node attribute as rules and utilization see it.
+    /// Returns the value of a node attribute.
     pub(crate) fn attribute(&self, node: NodeIx, name: &str) -> Option<&str> {
         self[node].attributes.get(name).map(String::as_str)
     }
 
-    /// Tells whether rules and colocations know a node by its name: remote nodes that are not
-    /// configured and were never seen count as one place without a name.
+    /// Returns `true` if a node has the `#uname` attribute. A remote node that is not configured
+    /// and was never seen lacks it, so colocations cannot tell such nodes apart.
     pub(crate) fn is_named(&self, node: NodeIx) -> bool {
         self.attribute(node, "#uname").is_some()
     }
 
-    /// A node attribute, looked up on the host where the resource wants that.
+    /// Returns a node attribute for a resource. On a guest node with
+    /// `container-attribute-target=host`, the attribute is read from the current host.
     pub(crate) fn attribute_for(
         &self,
         node: NodeIx,
@@ -725,7 +736,8 @@ impl Cluster {
         host.and_then(|host| self.attribute(host, name))
     }
 
-    /// The parameters of a resource as they apply on a node, now.
+    /// Returns a resource's current parameters on a node, and schedules a recheck if a rule will
+    /// change them.
     pub(crate) fn parameters(&mut self, resource: ResourceIx, node: Option<NodeIx>) -> Pairs {
         let mut next = None;
         let out = self.parameters_at(resource, node, &mut next);
@@ -735,7 +747,8 @@ impl Cluster {
         out
     }
 
-    /// As `parameters`, with the moment at which they may be others.
+    /// Like `parameters`, but stores the time of the next change in `next` instead of scheduling a
+    /// recheck.
     pub(crate) fn parameters_at(
         &self,
         resource: ResourceIx,

@@ -1,4 +1,5 @@
-//! What was decided on which scores, kept while resources are placed so that it can be explained.
+//! Records the scores and decisions made during assignment, so that they can be listed and
+//! explained.
 
 use std::collections::BTreeMap;
 
@@ -7,34 +8,35 @@ use crate::basics::plan::UtilizationLine;
 use crate::state::cluster::Cluster;
 use crate::state::ledger::{Cell, Scores};
 
-/// What a line of the scores listing is about.
+/// The kind of a recorded score.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Listed {
-    /// A node for a resource, at the step of this name.
+    /// A resource's score on a node, recorded at the named assignment step.
     Node(&'static str),
-    /// The same when it was decided, where that is later than what is listed.
+    /// A resource's final score on a node, after utilization bans. It is used for explanations and
+    /// is not part of the scores listing.
     Decision,
-    /// The promotion of an instance.
+    /// An instance's promotion score.
     Promotion,
 }
 
-/// A line of the scores listing: where in the ledger it was read.
+/// A recorded score, as a reference into the score ledger.
 #[derive(Clone, Debug)]
 pub(crate) struct Shown {
     pub(crate) what: Listed,
     pub(crate) rsc: ResourceIx,
-    /// None for an instance without a node.
+    /// The node, or `None` for the promotion score of an unassigned instance.
     pub(crate) node: Option<NodeIx>,
     pub(crate) cell: Cell,
 }
 
 impl Shown {
-    /// Whether it is in the scores listing.
+    /// Returns `true` if this score appears in the scores listing.
     fn is_listed(&self) -> bool {
         self.what != Listed::Decision
     }
 
-    /// The text of the line in front of the score.
+    /// Returns the text that precedes the score in the listing.
     pub(crate) fn line(&self, cluster: &Cluster) -> String {
         let id = &cluster[self.rsc].id;
         match (self.what, self.node) {
@@ -51,7 +53,7 @@ impl Shown {
     }
 }
 
-/// The scores listing, a line each.
+/// Returns the lines of the scores listing.
 pub(crate) fn listing(record: &Record, scores: &Scores, cluster: &Cluster) -> Vec<String> {
     let listed = record.shown().iter().filter(|shown| shown.is_listed());
     listed
@@ -62,56 +64,58 @@ pub(crate) fn listing(record: &Record, scores: &Scores, cluster: &Cluster) -> Ve
         .collect()
 }
 
-/// What made one node of several the best.
+/// The criterion that selected a resource's node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Decided {
-    /// Its score is the highest.
+    /// The node had the highest score.
     Score,
-    /// Scores are equal; it has more free capacity.
+    /// The scores were tied, and the node had more free capacity.
     Capacity,
-    /// Scores are equal; it has fewer resources.
+    /// The scores were tied, and the node had fewer resources assigned.
     Count,
-    /// Scores are equal; the resource is there already.
+    /// The scores were tied, and the resource was already running on the node.
     Current,
-    /// Scores are equal; its name comes first.
+    /// The scores were tied, and the node's name sorted first.
     Name,
-    /// Scores are equal; what else is to be placed speaks for it.
+    /// The scores were tied, and the scheduler preferred the node, for example to leave room for
+    /// colocated resources.
     Wanted,
 }
 
-/// The record of a run, empty unless it is wanted: it is larger than all scores.
+/// The recorded scores and decisions of a scheduler run. Recording is optional, because it takes
+/// more memory than the scores themselves.
 #[derive(Debug)]
 pub(crate) struct Record {
     wanted: bool,
-    /// What was shown, in order.
+    /// The recorded scores, in order.
     shown: Vec<Shown>,
-    /// How many of them are in the scores listing.
+    /// The number of recorded scores that appear in the scores listing.
     listed: usize,
     decided: Vec<Option<(Decided, Option<NodeIx>)>>,
-    /// What instances put in for their promotion.
+    /// Each instance's own promotion priority.
     merits: BTreeMap<ResourceIx, Cell>,
-    /// The utilization listing, where that is wanted.
+    /// The utilization listing, or `None` if it was not requested.
     utilization: Option<Vec<UtilizationLine>>,
 }
 
 impl Record {
-    /// Begins a record, or none.
+    /// Creates an empty record. Scores are recorded only if `wanted` is set.
     pub(crate) fn new(wanted: bool) -> Self {
         let (shown, decided, merits) = (Vec::new(), Vec::new(), BTreeMap::new());
         Self { wanted, shown, listed: 0, decided, merits, utilization: None }
     }
 
-    /// The same with the utilization listing, if that is wanted.
+    /// Enables the utilization listing if `wanted` is set.
     pub(crate) fn with_utilization(self, wanted: bool) -> Self {
         Self { utilization: wanted.then(Vec::new), ..self }
     }
 
-    /// Tells whether anyone wants to know.
+    /// Returns `true` if scores are being recorded.
     pub(crate) fn wanted(&self) -> bool {
         self.wanted
     }
 
-    /// Adds a line to the scores listing.
+    /// Records a score if recording is enabled.
     pub(crate) fn show(&mut self, shown: Shown) {
         if self.wanted {
             self.listed += usize::from(shown.is_listed());
@@ -119,36 +123,37 @@ impl Record {
         }
     }
 
-    /// Notes what an instance puts in for its promotion.
+    /// Records an instance's own promotion priority.
     pub(crate) fn note_merit(&mut self, instance: ResourceIx, merit: Cell) {
         if self.wanted {
             self.merits.insert(instance, merit);
         }
     }
 
-    /// Returns what an instance puts in for its promotion.
+    /// Returns an instance's recorded promotion priority.
     pub(crate) fn merit(&self, instance: ResourceIx) -> Option<Cell> {
         self.merits.get(&instance).copied()
     }
 
-    /// Adds a line to the utilization listing.
+    /// Adds a line to the utilization listing if that listing is enabled.
     pub(crate) fn note(&mut self, line: impl FnOnce() -> String) {
         if let Some(lines) = &mut self.utilization {
             lines.push(UtilizationLine { after: self.listed, text: line() });
         }
     }
 
-    /// The utilization listing.
+    /// Removes and returns the utilization listing.
     pub(crate) fn take_utilization(&mut self) -> Vec<UtilizationLine> {
         self.utilization.take().unwrap_or_default()
     }
 
-    /// All lines of the scores listing, in order.
+    /// Returns all recorded scores, in order.
     pub(crate) fn shown(&self) -> &[Shown] {
         &self.shown
     }
 
-    /// Notes what decided about a resource, and against which node with an equal score; the last decision counts.
+    /// Records the criterion that selected a resource's node, and the tied runner-up if there was
+    /// one. Replaces any earlier decision.
     pub(crate) fn decide(&mut self, rsc: ResourceIx, decided: (Decided, Option<NodeIx>)) {
         if self.decided.len() <= rsc.position() {
             self.decided.resize(rsc.position() + 1, None);
@@ -156,7 +161,8 @@ impl Record {
         self.decided[rsc.position()] = Some(decided);
     }
 
-    /// Returns what decided about a resource; none when no node was chosen by scores.
+    /// Returns the criterion that selected a resource's node and the tied runner-up, or `None` if
+    /// no node was chosen by score.
     pub(crate) fn decided(&self, rsc: ResourceIx) -> Option<(Decided, Option<NodeIx>)> {
         self.decided.get(rsc.position()).copied().flatten()
     }

@@ -1,4 +1,4 @@
-//! Digests of operations' parameters: whether a running resource runs as it is configured.
+//! Computes and compares parameter digests, to detect resources that run with outdated parameters.
 
 use cib::Element;
 use md5::{Digest, Md5};
@@ -13,20 +13,20 @@ use crate::state::action::Book;
 use crate::state::action_meta::Operations;
 use crate::state::cluster::Cluster;
 
-/// How parameters compare with those that an operation ran with.
+/// The result of comparing an operation's recorded digests with its current parameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Comparison {
-    /// Nothing was recorded: it counts as changed, since it may have been anything.
+    /// No digest was recorded, so the parameters count as changed.
     Unknown,
-    /// The same.
+    /// The parameters are unchanged.
     Match,
-    /// Changed, in ones that a reload applies.
+    /// Only parameters that a reload can apply have changed.
     All,
-    /// Changed, in ones that need a restart.
+    /// Parameters that require a restart have changed.
     Restart,
 }
 
-/// The MD5 of parameters, as histories hold it.
+/// Returns the MD5 digest of parameters, in the format used in operation histories.
 pub(crate) fn of_parameters(parameters: &Pairs) -> String {
     let hash = if parameters.is_empty() {
         Md5::digest(" <parameters/>\n")
@@ -46,8 +46,8 @@ pub(crate) fn of_parameters(parameters: &Pairs) -> String {
     text
 }
 
-/// The operation whose parameters an entry's digest covers: what makes a resource active, and what
-/// finds it so, is compared with its start.
+/// Returns the operation whose parameters an entry's digest covers. Probes, promotions and
+/// `migrate_from` use the parameters of the start.
 pub(crate) fn digested_as(entry: &Entry) -> Key {
     let name = entry.task.unwrap_or(task::MONITOR);
     match (name, entry.interval_ms) {
@@ -56,7 +56,7 @@ pub(crate) fn digested_as(entry: &Entry) -> Key {
     }
 }
 
-/// All parameters of a history entry that its digest covers.
+/// Returns the current values of the parameters that a history entry's digest covers.
 fn digested(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -67,7 +67,8 @@ fn digested(
     parameters_of(cluster, book.operations_mut(), rsc, node, digested_as(entry), &[])
 }
 
-/// All parameters of an operation that its digest covers, with others in place of the document's.
+/// Returns the parameters that an operation's digest covers. The values in `overrides` replace the
+/// configured ones.
 pub(crate) fn parameters_of(
     cluster: &mut Cluster,
     operations: &mut Operations,
@@ -95,7 +96,8 @@ pub(crate) fn parameters_of(
     out
 }
 
-/// Compares a history entry's digests with what the document says now, where secrets may be masked.
+/// Compares a history entry's digests with the current configuration. If secrets are masked,
+/// differences in them are ignored.
 pub(crate) fn compare(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -111,7 +113,7 @@ pub(crate) fn compare(
     }
 }
 
-/// Compares the digests of all parameters, the secret ones among them.
+/// Compares a history entry's digests with all current parameters, including secrets.
 fn compare_all(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -122,7 +124,7 @@ fn compare_all(
     let parameters = digested(cluster, book, rsc, Some(node), entry);
     let recorded = entry.xml.get("op-digest");
     if let Some(recorded) = entry.xml.get("op-restart-digest") {
-        // without a list of those that need a restart, all do
+        // Without an `op-force-restart` list, every parameter requires a restart.
         let list = entry.xml.get("op-force-restart");
         let needs_restart =
             |name: &str| list.is_none_or(|list| list.split_whitespace().any(|word| word == name));
@@ -141,14 +143,14 @@ fn compare_all(
     }
     let key = digested_as(entry);
     if key.interval_ms == 0 && has_own_parameters(cluster, book, rsc, node, key) {
-        // nobody recorded which parameters were the operation's: one of them may have changed, and only
-        // a restart runs the operation again
+        // The history does not record which parameters belong to the operation. One of them may
+        // have changed, and only a restart runs the operation again.
         return Comparison::Restart;
     }
     Comparison::All
 }
 
-/// Tells whether an operation is configured with parameters of its own.
+/// Returns `true` if an operation has its own `instance_attributes`.
 fn has_own_parameters(
     cluster: &Cluster,
     book: &mut Book,
@@ -163,7 +165,8 @@ fn has_own_parameters(
     !own.is_empty()
 }
 
-/// Compares parameters without the secrets, for a document in which those may be masked.
+/// Returns `true` if secrets may be masked and all other parameters match the recorded secure
+/// digest.
 fn secure_match(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -197,25 +200,25 @@ fn secure_match(
     of_parameters(&open) == recorded
 }
 
-/// The feature set from which on secure digests cover all parameters but the secret ones; before,
-/// only those that the agent itself declares.
+/// The first feature set in which secure digests cover all non-secret parameters. Earlier ones
+/// cover only the agent's own parameters.
 pub(crate) const SECURE_DIGESTS_OF_ALL: &str = "3.16.0";
 
-/// What is taken for a secret where no agent has said what is.
+/// The parameters that count as secret if the agent's list of secrets is not available.
 pub(crate) const SECRET: [&str; 3] = ["passwd", "password", "user"];
 
-/// A parameter of every fence device, whatever its agent.
+/// Returns `true` for a parameter that all fence devices have, regardless of their agent.
 pub(crate) fn special(name: &str) -> bool {
     name.starts_with("pcmk_") || matches!(name, "provides" | "stonith-timeout")
 }
 
-/// A parameter that digests cover.
+/// Returns `true` if digests cover the parameter.
 fn counts(name: &str) -> bool {
     !matches!(name, "id" | "crm_feature_set" | "op-digest" | "pcmk_external_ip")
 }
 
-/// Tells whether a failure happened with other parameters than those configured now. Pacemaker does not see past masked
-/// secrets here.
+/// Returns `true` if a failed operation ran with different parameters than those configured now. As
+/// in Pacemaker, a masked secret counts as a difference here.
 pub(crate) fn failed_with_other_parameters(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -226,15 +229,15 @@ pub(crate) fn failed_with_other_parameters(
     matches!(compare_all(cluster, book, rsc, node, entry), Comparison::All | Comparison::Restart)
 }
 
-/// What a node was unfenced with: a device, and the digests of its parameters.
+/// The parameter digests of an unfencing device, each in the form `ID:AGENT:DIGEST`.
 pub(crate) struct DeviceDigests {
-    /// Of all parameters.
+    /// The digest of all parameters.
     pub(crate) all: String,
-    /// Of those that are no secrets.
+    /// The digest of the parameters that are not secret.
     pub(crate) open: String,
 }
 
-/// Returns a device's digests as a node's attributes have them.
+/// Returns a device's digests in the format used in node attributes.
 pub(crate) fn of_device(cluster: &mut Cluster, device: ResourceIx, node: NodeIx) -> DeviceDigests {
     let parameters: Pairs = cluster
         .parameters(device, Some(node))
@@ -253,7 +256,7 @@ pub(crate) fn of_device(cluster: &mut Cluster, device: ResourceIx, node: NodeIx)
     }
 }
 
-/// Tells whether a node was unfenced with a device as that is configured now.
+/// Returns `true` if a node was unfenced with the device's current parameters.
 pub(crate) fn is_unfenced_with(cluster: &Cluster, node: NodeIx, device: &DeviceDigests) -> bool {
     let recorded = |attribute: &str, digest: &str| {
         cluster.attribute(node, attribute).is_some_and(|text| text.contains(digest))
@@ -261,8 +264,8 @@ pub(crate) fn is_unfenced_with(cluster: &Cluster, node: NodeIx, device: &DeviceD
     recorded("#digests-all", &device.all) || recorded("#digests-secure", &device.open)
 }
 
-/// Adds the digests of all devices that unfence to an unfencing or fencing action; tells whether
-/// a device has changed since the node was unfenced.
+/// Adds the digests of all unfencing devices to a fencing or unfencing action. Returns `true` if a
+/// device has changed since the node was unfenced.
 pub(crate) fn add_device_digests(
     cluster: &mut Cluster,
     book: &mut Book,
@@ -284,7 +287,7 @@ pub(crate) fn add_device_digests(
     changed
 }
 
-/// The devices that nodes are unfenced with, the last one first.
+/// Returns the devices that provide unfencing, in reverse order.
 fn unfencing_devices(cluster: &Cluster) -> Vec<ResourceIx> {
     let mut found: Vec<ResourceIx> = Vec::new();
     for top in &cluster.top {

@@ -1,32 +1,31 @@
-//! What displays are told of an operation that failed.
+//! The details of a failed operation, for status displays.
 
 use serde::{Deserialize, Serialize};
 
-/// A failed operation of the history.
+/// A failed operation from the operation history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedOperation {
-    /// `RESOURCE_TASK_INTERVAL`.
+    /// The operation key: `RESOURCE_TASK_INTERVAL`.
     pub key: String,
-    /// Resource name.
+    /// The resource's id in the operation history.
     pub resource: String,
-    /// Node name.
+    /// The node's name.
     pub node: String,
-    /// Task.
+    /// The operation's name, such as `monitor`.
     pub task: String,
-    /// Interval in milliseconds.
     pub interval_ms: u64,
-    /// Exit status.
+    /// The agent's exit code.
     pub rc: i32,
-    /// Execution status.
+    /// The execution status code.
     pub status: i32,
-    /// The agent's words.
+    /// The failure reason that the agent reported.
     pub exit_reason: String,
-    /// Call number.
+    /// The executor's call id.
     pub call_id: i64,
-    /// Seconds since the epoch of the last change.
+    /// The time at which the result last changed, in seconds since the epoch.
     pub last_change: Option<i64>,
-    /// Milliseconds it took.
+    /// The execution time in milliseconds.
     pub exec_ms: u64,
-    /// Milliseconds it waited.
+    /// The time spent in the queue, in milliseconds.
     pub queue_ms: u64,
 }

@@ -1,17 +1,18 @@
-//! Who is fenced, in which order, and what that means for everything else.
+//! Helpers for `priority-fencing-delay` and for ordering actions after the fencing of a remote
+//! node.
 
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::state::action::{Book, Point, relation};
 use crate::state::cluster::Cluster;
 
-/// Adds a resource's priority to that of the node it runs on.
+/// Adds a resource's priority to its node, and to the host if that node is a guest.
 pub(crate) fn note_priority(cluster: &mut Cluster, rsc: ResourceIx, node: NodeIx, failed: bool) {
     let priority = cluster[rsc].priority;
     if priority == 0 || cluster.properties.priority_fencing_delay_ms == 0 || failed {
         return;
     }
-    // a promoted instance counts a little more than one that is not
+    // A promoted instance counts slightly more than an unpromoted one.
     let top = cluster.uppermost(rsc, false);
     let promoted = cluster[rsc].role == Role::Promoted && cluster[top].promotable();
     let amount = priority + i64::from(promoted);
@@ -28,9 +29,9 @@ pub(crate) fn note_priority(cluster: &mut Cluster, rsc: ResourceIx, node: NodeIx
     }
 }
 
-/// The delay before a node is fenced, in seconds: none for nodes of less priority than others.
+/// Returns the `priority-fencing-delay` for fencing a node, in seconds.
 ///
-/// A node that is in this partition, or is no member, needs none.
+/// The delay applies only to a lost cluster node that has the highest priority. Otherwise it is 0.
 pub(crate) fn priority_delay(cluster: &Cluster, node: NodeIx) -> String {
     if cluster[node].remote || cluster[node].online {
         return "0".to_owned();
@@ -44,14 +45,14 @@ pub(crate) fn priority_delay(cluster: &Cluster, node: NodeIx) -> String {
         lowest = lowest.min(cluster[*member].priority);
     }
     let delay = cluster.properties.priority_fencing_delay_ms / 1000;
-    // a majority need not give anybody a head start
+    // No delay is needed if this partition has a majority or the target has no priority advantage.
     if online > all / 2 || lowest == top || cluster[node].priority < top {
         return "0".to_owned();
     }
     delay.to_string()
 }
 
-/// Orders an action after the fencing of the remote node that a connection is for.
+/// Orders an action after the fencing of the remote node whose connection is `rsc`.
 pub(crate) fn order_after_remote_fencing(
     cluster: &mut Cluster,
     book: &mut Book,

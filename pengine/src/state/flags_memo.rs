@@ -1,10 +1,11 @@
-//! What the actions of clones and bundles were found to be, as long as no action of an instance has changed.
+//! Caches the effective flags of clone and bundle actions until an instance's action changes.
 //!
-//! An edge of a clone's action looks at all instances, and the action has edges to all of them.
+//! Without the cache the cost would be quadratic, because such an action has an edge to every
+//! instance and each edge examines all instances.
 
 use crate::basics::index::{ActionIx, NodeIx};
 
-/// What propagation looks at.
+/// The action flags that propagation uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Flags {
     pub(crate) optional: bool,
@@ -12,7 +13,8 @@ pub(crate) struct Flags {
     pub(crate) migratable: bool,
 }
 
-/// Flags by action and node, each with the edition of the book that it was read from.
+/// The cached flags by action and node, tagged with the version (`edition`) of the instances'
+/// actions.
 #[derive(Debug, Default)]
 pub(crate) struct FlagsMemo(Vec<Known>);
 
@@ -23,7 +25,7 @@ struct Known {
 }
 
 impl FlagsMemo {
-    /// Returns the flags of an action on a node if they still hold in this edition.
+    /// Returns the cached flags of an action on a node, if they were computed for `edition`.
     pub(crate) fn get(
         &self,
         action: ActionIx,
@@ -34,7 +36,7 @@ impl FlagsMemo {
         known.flags.iter().find(|(at, _)| *at == node).map(|(_, flags)| *flags)
     }
 
-    /// Notes the flags of an action on a node.
+    /// Caches the flags of an action on a node.
     pub(crate) fn note(
         &mut self,
         action: ActionIx,

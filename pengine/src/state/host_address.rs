@@ -1,15 +1,17 @@
-//! Connections of bundles' nodes that have no address of their own: they are found at the host of
-//! the container, which is known only once that has its place.
+//! Resolves the address of bundle connections that have no IP address of their own.
+//!
+//! Such a connection uses its container's host, which is known only after the container has been
+//! assigned.
 
 use crate::basics::entry::Entry;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::rules::Pairs;
 use crate::state::cluster::Cluster;
 
-/// What stands for the host's name in the connection's parameters.
+/// The placeholder for the host's name in a connection's `addr` parameter.
 pub(crate) const HOST_MARK: &str = "#uname";
 
-/// A comparison of parameters that has to wait for the container's place.
+/// A parameter check that is deferred until the container has been assigned.
 #[derive(Clone, Debug)]
 pub(crate) struct DeferredCheck {
     pub(crate) rsc: ResourceIx,
@@ -18,23 +20,25 @@ pub(crate) struct DeferredCheck {
     pub(crate) about: CheckAbout,
 }
 
-/// What a comparison is to find out.
+/// The purpose of a deferred parameter check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CheckAbout {
-    /// Whether what runs is configured otherwise now.
+    /// Detect whether an active resource has been reconfigured.
     Active,
-    /// Whether what failed might succeed with the parameters of today.
+    /// Detect whether the parameters have changed since the last failure.
     LastFailure,
 }
 
-/// Tells whether a resource is a connection that is found at its container's host.
+/// Returns `true` if a resource is a bundle connection that uses the address of its container's
+/// host.
 pub(crate) fn found_at_host(cluster: &mut Cluster, rsc: ResourceIx) -> bool {
     cluster[rsc].is_remote
         && cluster.bundle_of(rsc).is_some()
         && cluster.parameters(rsc, None).get("addr").is_some_and(|addr| addr == HOST_MARK)
 }
 
-/// Puts the host's name in place of the mark: of the host to be, else of the present one.
+/// Replaces the address placeholder with the name of the container's assigned host or, if there is
+/// none, its current host.
 pub(crate) fn fill_address(cluster: &Cluster, rsc: ResourceIx, parameters: &mut Pairs) {
     if parameters.get("addr").is_none_or(|addr| addr != HOST_MARK) {
         return;

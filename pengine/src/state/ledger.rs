@@ -1,32 +1,32 @@
-//! The score ledger: the only place where a score lives.
+//! The score ledger, which stores every score together with its causes.
 //!
-//! Every score that a resource has on a node is a chain of contributions, each with its cause; the
-//! last one knows the sum. Copying a table of scores copies one small integer a node.
+//! A resource's score on a node is a linked list of contributions, whose last entry holds the
+//! total. Copying a score table copies only one small integer per node.
 
 use model::Score;
 
 use crate::basics::index::{ColocationIx, LocationIx, NodeIx, ResourceIx};
 
-/// Who added a contribution.
+/// The source of a score contribution.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Cause {
-    /// `symmetric-cluster` and the like: where scores begin.
+    /// The initial score, such as the default from `symmetric-cluster`.
     Start,
     /// A location constraint or one of its rules.
     Location(LocationIx),
     /// `resource-stickiness`.
     Stickiness,
-    /// A colocation, through the other resource.
+    /// A colocation, and the other resource that the score came from.
     Colocation(ColocationIx, ResourceIx),
     /// Fail counts at or above `migration-threshold`.
     FailCount,
-    /// A failure that this node cannot mend.
+    /// A hard error, which bans the resource from this node.
     HardError,
-    /// A failure that no node can mend.
+    /// A fatal error, which bans the resource from all nodes.
     FatalError,
-    /// A score in the node's entry.
+    /// The node's own score.
     NodeScore,
-    /// Any other built-in reason, by its name in the documentation.
+    /// Another built-in cause, identified by its documented name.
     BuiltIn(&'static str),
 }
 
@@ -38,38 +38,39 @@ struct Entry {
     before: u32,
 }
 
-/// A resource's score on one node: a place in the ledger.
+/// A resource's score on one node, stored as an index into the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Cell(u32);
 
 impl Cell {
-    /// The node is not a candidate at all.
+    /// The value for a node on which the resource is not allowed.
     pub(crate) const ABSENT: Self = Self(u32::MAX);
-    /// A candidate without any contribution.
+    /// The value for an allowed node with no contributions, whose score is 0.
     pub(crate) const EMPTY: Self = Self(0);
 
-    /// Tells whether the node is a candidate.
+    /// Returns `true` if the node is allowed.
     pub(crate) fn present(self) -> bool {
         self != Self::ABSENT
     }
 }
 
-/// Scores on all nodes.
+/// A resource's scores, indexed by node.
 pub(crate) type Table = Vec<Cell>;
 
-/// All contributions of a run.
+/// All score contributions of a scheduler run.
 #[derive(Debug)]
 pub(crate) struct Ledger {
     entries: Vec<Entry>,
     causes: Vec<Cause>,
     by_cause: std::collections::BTreeMap<Cause, u32>,
-    /// Of colocations, which contribute most often: a few others and their numbers each.
+    /// The cause numbers of each colocation, by other resource. Colocations are the most frequent
+    /// cause, so they have this faster index.
     by_colocation: Vec<Vec<(ResourceIx, u32)>>,
-    /// Entries made lately, each where it would be looked for.
+    /// A direct-mapped cache of recent entries, used to share identical entries.
     lately: Box<[u32; LATELY]>,
 }
 
-/// How many entries are kept in mind to be shared.
+/// The number of slots in the cache of recent entries.
 const LATELY: usize = 1024;
 
 impl Ledger {
@@ -83,7 +84,7 @@ impl Ledger {
         }
     }
 
-    /// Returns the number by which contributions name their cause.
+    /// Interns a cause and returns its number.
     pub(crate) fn cause(&mut self, cause: Cause) -> u32 {
         if cause == Cause::Start {
             return 0;
@@ -110,12 +111,12 @@ impl Ledger {
         number
     }
 
-    /// Returns the sum; minus infinity for a node that is no candidate.
+    /// Returns a cell's total score, or `-INFINITY` if the node is not allowed.
     pub(crate) fn score(&self, cell: Cell) -> Score {
         if cell.present() { self.entries[cell.0 as usize].total } else { Score::MINUS_INFINITY }
     }
 
-    /// Adds a contribution.
+    /// Adds a contribution to a cell and returns the resulting cell.
     pub(crate) fn add(&mut self, cell: Cell, delta: Score, cause: u32) -> Cell {
         let total = if cell.present() { self.score(cell) } else { Score::ZERO } + delta;
         if delta == Score::ZERO && cell.present() {
@@ -134,7 +135,7 @@ impl Ledger {
         Cell(place)
     }
 
-    /// Begins anew with a score that does not depend on what was before.
+    /// Returns a new cell whose only contribution is `score`.
     pub(crate) fn begin(&mut self, score: Score, cause: u32) -> Cell {
         self.add(Cell::EMPTY, score, cause)
     }
@@ -153,7 +154,7 @@ impl Ledger {
     }
 }
 
-/// Where an entry would be found if it was made lately.
+/// Returns the slot of an entry in the cache of recent entries.
 fn slot(cause: u32, delta: Score, before: u32) -> usize {
     let mixed = before.wrapping_mul(0x9e37_79b1)
         ^ cause.wrapping_mul(0x85eb_ca6b)
@@ -161,13 +162,13 @@ fn slot(cause: u32, delta: Score, before: u32) -> usize {
     (mixed >> 16) as usize % LATELY
 }
 
-/// The candidates' scores of every resource.
+/// The node scores of all resources.
 #[derive(Debug)]
 pub(crate) struct Scores {
     pub(crate) ledger: Ledger,
     tables: Vec<Table>,
     nodes: usize,
-    /// Resources of which a change is to be told.
+    /// A flag per resource that is `true` if its next score change should be reported.
     watched: Vec<bool>,
     changed: Vec<ResourceIx>,
 }
@@ -194,7 +195,7 @@ impl Scores {
         }
     }
 
-    /// Returns a resource's place on a node.
+    /// Returns a resource's score cell for a node.
     pub(crate) fn cell(&self, resource: ResourceIx, node: NodeIx) -> Cell {
         self.tables
             .get(resource.position())
@@ -203,7 +204,7 @@ impl Scores {
             .unwrap_or(Cell::ABSENT)
     }
 
-    /// Changes a resource's place on a node.
+    /// Sets a resource's score cell for a node.
     pub(crate) fn set(&mut self, resource: ResourceIx, node: NodeIx, cell: Cell) {
         self.ensure(resource, node.position());
         if self.tables[resource.position()][node.position()] != cell {
@@ -212,7 +213,7 @@ impl Scores {
         self.tables[resource.position()][node.position()] = cell;
     }
 
-    /// Tells whether the node is a candidate of the resource.
+    /// Returns `true` if a resource has a score entry for a node. The score may still be negative.
     pub(crate) fn allowed(&self, resource: ResourceIx, node: NodeIx) -> bool {
         self.cell(resource, node).present()
     }
@@ -222,24 +223,24 @@ impl Scores {
         self.ledger.score(self.cell(resource, node))
     }
 
-    /// Adds a contribution, making the node a candidate.
+    /// Adds a contribution to a resource's score on a node, which also makes the node allowed.
     pub(crate) fn add(&mut self, resource: ResourceIx, node: NodeIx, score: Score, cause: Cause) {
         let cause = self.ledger.cause(cause);
         let cell = self.ledger.add(self.cell(resource, node), score, cause);
         self.set(resource, node, cell);
     }
 
-    /// Looks at a resource's table.
+    /// Returns a resource's score table as a slice.
     pub(crate) fn places(&self, resource: ResourceIx) -> &[Cell] {
         self.tables.get(resource.position()).map_or(&[], Vec::as_slice)
     }
 
-    /// Copies a resource's table.
+    /// Returns a copy of a resource's score table.
     pub(crate) fn table(&self, resource: ResourceIx) -> Table {
         self.places(resource).to_vec()
     }
 
-    /// Puts a table in place of a resource's.
+    /// Replaces a resource's score table.
     pub(crate) fn replace(&mut self, resource: ResourceIx, table: Table) {
         if self.tables.len() <= resource.position() {
             self.tables.resize(resource.position() + 1, Vec::new());
@@ -250,7 +251,7 @@ impl Scores {
         self.tables[resource.position()] = table;
     }
 
-    /// Wants to be told, once, when a score of a resource has changed.
+    /// Requests that `next_changed` report the next change to a resource's scores, once.
     pub(crate) fn watch(&mut self, resource: ResourceIx) {
         if self.watched.len() <= resource.position() {
             self.watched.resize(resource.position() + 1, false);
@@ -265,18 +266,18 @@ impl Scores {
         }
     }
 
-    /// A watched resource whose scores have changed since.
+    /// Removes and returns a watched resource whose scores have changed.
     pub(crate) fn next_changed(&mut self) -> Option<ResourceIx> {
         self.changed.pop()
     }
 
-    /// Returns the candidates of a resource.
+    /// Returns a resource's allowed nodes.
     pub(crate) fn candidates(&self, resource: ResourceIx) -> Vec<NodeIx> {
         present(self.places(resource))
     }
 }
 
-/// Returns the nodes that are candidates in a table.
+/// Returns the allowed nodes of a score table.
 pub(crate) fn present(table: &[Cell]) -> Vec<NodeIx> {
     table
         .iter()
@@ -286,7 +287,7 @@ pub(crate) fn present(table: &[Cell]) -> Vec<NodeIx> {
         .collect()
 }
 
-/// Returns a table's place for a node.
+/// Returns a score table's cell for a node.
 pub(crate) fn cell_of(table: &[Cell], node: NodeIx) -> Cell {
     table.get(node.position()).copied().unwrap_or(Cell::ABSENT)
 }

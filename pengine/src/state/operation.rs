@@ -1,4 +1,5 @@
-//! Operations as configured: lookup, meta-attributes with defaults, what a failure leads to.
+//! Looks up operation definitions, their meta-attributes with defaults, and their `on-fail`
+//! handling.
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -16,10 +17,10 @@ use crate::basics::task::{self, Task};
 use crate::basics::values;
 use crate::state::cluster::Cluster;
 
-/// How long an operation may take that has no timeout of its own.
+/// The default operation timeout.
 const TIMEOUT_MS_DEFAULT: u64 = 20_000;
 
-/// What a failed operation leads to.
+/// The response to a failed operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OnFail {
     Ignore,
@@ -28,7 +29,7 @@ pub(crate) enum OnFail {
     /// Fence a remote node whose connection failed.
     ResetRemote,
     RestartContainer,
-    /// Never again on this node.
+    /// Ban the resource from this node.
     Ban,
     Block,
     Stop,
@@ -37,7 +38,7 @@ pub(crate) enum OnFail {
 }
 
 impl OnFail {
-    /// Orders failure handling by how far it goes.
+    /// Returns the severity rank, from 0 for `Ignore` to 9 for `Fence`.
     pub(crate) fn severity(self) -> u8 {
         match self {
             Self::Ignore => 0,
@@ -59,12 +60,12 @@ impl OnFail {
     }
 }
 
-/// Returns the resource's `<operations>` entries, the disabled ones included.
+/// Returns the resource's `op` elements, including disabled ones.
 pub(crate) fn entries(cluster: &Cluster, resource: ResourceIx) -> Vec<Arc<Element>> {
     all(cluster, resource).map(Cow::into_owned).collect()
 }
 
-/// As `entries`; those that stand where they are used are not copied.
+/// Like `entries`, but copies only the elements that are referenced through an `id-ref`.
 fn all(cluster: &Cluster, resource: ResourceIx) -> impl Iterator<Item = Cow<'_, Arc<Element>>> {
     let context = cluster.context();
     let lists = cluster[resource].xml.children_named("operations");
@@ -78,17 +79,18 @@ fn all(cluster: &Cluster, resource: ResourceIx) -> impl Iterator<Item = Cow<'_, 
         })
 }
 
-/// An entry's interval in milliseconds.
+/// Returns the interval of an `op` element in milliseconds.
 pub(crate) fn interval_of(op: &Element) -> u64 {
     op.get("interval").map_or(0, values::milliseconds)
 }
 
-/// An entry that is switched off.
+/// Returns `true` if an `op` element has `enabled=false`.
 pub(crate) fn disabled(op: &Element) -> bool {
     op.get("enabled").and_then(values::boolean) == Some(false)
 }
 
-/// Finds the entry for a key; one that is switched off still tells what a failure leads to.
+/// Finds the `op` element for a key. Disabled operations are included, because their `on-fail`
+/// still applies.
 pub(crate) fn configured(
     cluster: &Cluster,
     resource: ResourceIx,
@@ -105,7 +107,8 @@ pub(crate) fn configured(
     })
 }
 
-/// The enabled recurring monitor with the shortest interval; its timeout serves probes.
+/// Returns the enabled recurring monitor with the shortest interval. Its timeout is the default for
+/// probes.
 fn shortest_monitor(cluster: &Cluster, resource: ResourceIx) -> Option<Arc<Element>> {
     all(cluster, resource)
         .filter(|op| {
@@ -115,8 +118,8 @@ fn shortest_monitor(cluster: &Cluster, resource: ResourceIx) -> Option<Arc<Eleme
         .map(Cow::into_owned)
 }
 
-/// The meta-attributes of an operation: what the document says, with defaults, normalised; tells
-/// whether that depends on the node.
+/// Returns an operation's normalized meta-attributes, with defaults applied. Sets `depends_on_node`
+/// if a rule makes the result depend on the node.
 pub(crate) fn meta(
     cluster: &Cluster,
     resource: ResourceIx,
@@ -163,7 +166,7 @@ pub(crate) fn meta(
     if out.get("on-fail").is_some_and(|value| !allowed_for(Some(key.task), value)) {
         out.remove("on-fail");
     }
-    // start-delay and interval-origin
+    // Normalize `start-delay`, or derive it from `interval-origin`.
     if let Some(delay) = out.get("start-delay").cloned() {
         out.insert("start-delay".into(), values::milliseconds(&delay).to_string());
     } else if let (Some(origin), Some(op)) = (out.get("interval-origin"), op) {
@@ -180,14 +183,14 @@ pub(crate) fn meta(
     } else {
         out.remove("interval");
     }
-    // no operation ends in no time: 0 stands for the default
+    // A timeout of 0 means the default.
     let timeout = out.get("timeout").map(|text| values::milliseconds(text)).filter(|ms| *ms > 0);
     out.insert("timeout".into(), timeout.unwrap_or(TIMEOUT_MS_DEFAULT).to_string());
     if rsc.fence_device
         && (op.is_none() || op.is_none_or(|op| op.get("timeout").is_none()))
         && matches!(key.task, task::START | task::MONITOR)
     {
-        // the fencer's own timeout counts for its devices
+        // For a fence device, `pcmk_monitor_timeout` replaces the default timeout.
         let mut parameters = Pairs::new();
         pairs::collect(&rsc.xml, "instance_attributes", &context, None, &mut parameters, &mut next);
         if let Some(timeout) = parameters.get("pcmk_monitor_timeout") {
@@ -197,7 +200,7 @@ pub(crate) fn meta(
     out
 }
 
-/// Reads `on-fail`, or works out its default.
+/// Parses an `on-fail` value, or returns the operation's default handling.
 pub(crate) fn on_fail(
     cluster: &Cluster,
     resource: ResourceIx,
@@ -210,7 +213,8 @@ pub(crate) fn on_fail(
     let of_connection = rsc.is_remote
         && !matches!((task, interval_ms), (Some(task::MONITOR), 0) | (Some(task::START), _));
     if of_connection && !rsc.managed && rsc.container.is_none() {
-        // neither the remote node nor its host is touched, whatever `on-fail` says
+        // An unmanaged connection must not cause fencing of the remote node or its host, regardless
+        // of `on-fail`.
         return OnFail::Stop;
     }
     let of_monitor = match (task, value) {
@@ -224,7 +228,7 @@ pub(crate) fn on_fail(
             if fencing {
                 Some(OnFail::Fence)
             } else {
-                // not possible without fencing
+                // Fencing is disabled, so stop the resource instead.
                 Some(OnFail::Stop)
             }
         }
@@ -260,24 +264,27 @@ pub(crate) fn on_fail(
     OnFail::Restart
 }
 
-/// A failed stop can't be answered by another stop.
+/// Returns `true` if `on_fail` is valid for a task. A failed stop cannot be handled by `stop`,
+/// `standby` or `demote`.
 fn allowed_for(task: Option<Task>, on_fail: &str) -> bool {
     let stops = ["stop", "standby", "demote"];
     task != Some(task::STOP) || !stops.iter().any(|word| on_fail.eq_ignore_ascii_case(word))
 }
 
-/// A failed demotion is answered as a failed monitor of the promoted role is.
+/// Returns the `on-fail` value of the promoted role's monitor, which is the default for a failed
+/// demote.
 fn on_fail_of_promoted_monitor(cluster: &Cluster, resource: ResourceIx) -> Option<String> {
     entries(cluster, resource).into_iter().find_map(|op| {
         let promoted = op.get("role").and_then(Role::parse) == Some(Role::Promoted);
         let fits = op.get("name") == Some(task::MONITOR.name()) && promoted && interval_of(&op) > 0;
-        // a demotion can't be answered by itself
+        // A failed demote cannot be handled by another demote.
         let on_fail = op.get("on-fail").filter(|text| !text.eq_ignore_ascii_case("demote"))?;
         (fits && !disabled(&op)).then(|| on_fail.to_owned())
     })
 }
 
-/// `demote` is for promotions and for monitors of the promoted role.
+/// Returns `true` if `on-fail=demote` is valid, which is only for a promote or a recurring monitor
+/// of the promoted role.
 fn demote_allowed(
     cluster: &Cluster,
     resource: ResourceIx,
@@ -295,7 +302,7 @@ fn demote_allowed(
     }
 }
 
-/// The role a resource may have at most after a failure.
+/// Returns the highest role that a resource may have after a failure.
 pub(crate) fn role_after_failure(
     cluster: &Cluster,
     resource: ResourceIx,

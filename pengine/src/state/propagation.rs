@@ -1,18 +1,18 @@
-//! Where drawing the consequences of orderings stands.
+//! The state of propagating action flags along orderings.
 
 use std::collections::VecDeque;
 
 use crate::basics::index::ActionIx;
 
-/// Where drawing consequences stands.
+/// The recursion depth, budget and queue of flag propagation.
 #[derive(Debug, Default)]
 pub(crate) struct Propagation {
     pub(crate) depth: usize,
-    /// Updates that may still follow from the one that began: relations are not confluent in every
-    /// case, and what would go round for ever must end.
+    /// The number of updates left in the current propagation. The limit guarantees termination,
+    /// because orderings do not always converge.
     pub(crate) left: usize,
-    /// How often that was used up: each time the next ones get less.
+    /// The number of times that the budget has been exhausted. Each time reduces later budgets.
     pub(crate) used_up: u32,
-    /// What lay too deep.
+    /// The actions whose update was deferred because the recursion was too deep.
     pub(crate) later: VecDeque<ActionIx>,
 }

@@ -1,4 +1,4 @@
-//! Cluster properties: names old and new, with their defaults.
+//! Parses the cluster properties, handling legacy names and defaults.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::basics::rules::{Context, NextChange, Pairs};
 use crate::basics::values;
 use crate::state::cluster::{HealthStrategy, Placement, Properties, QuorumPolicy};
 
-/// Current names and the older ones that mean the same.
+/// Pairs of a property's current name and its legacy name.
 const SYNONYMS: [(&str, &str); 6] = [
     ("fencing-enabled", "stonith-enabled"),
     ("fencing-action", "stonith-action"),
@@ -20,20 +20,21 @@ const SYNONYMS: [(&str, &str); 6] = [
     ("fencing-watchdog-timeout", "stonith-watchdog-timeout"),
 ];
 
-/// The cluster's options as the scheduler reads them, for those who must read them alike.
+/// The cluster properties as the scheduler interprets them, for use by other crates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterOptions {
-    /// Every option with its value as written, under its current name and the one it was written with.
+    /// The raw value of every property. A property set under its legacy name also appears under its
+    /// current name.
     pub values: BTreeMap<String, String>,
-    /// `fencing-enabled`.
+    /// The value of `fencing-enabled`.
     pub fencing: bool,
-    /// `maintenance-mode`.
+    /// The value of `maintenance-mode`.
     pub maintenance: bool,
-    /// `start-failure-is-fatal`.
+    /// The value of `start-failure-is-fatal`.
     pub start_failure_is_fatal: bool,
 }
 
-/// Reads the cluster's options: sets with a higher score first, those whose rules hold now.
+/// Reads the cluster properties from the sets whose rules are satisfied at `now`.
 pub fn cluster_options(document: &Element, now: WallTime) -> ClusterOptions {
     let context = Context { now: now.secs(), document: Some(document), ..Context::default() };
     let all = pairs_of(document, &context, &mut None);
@@ -46,7 +47,7 @@ pub fn cluster_options(document: &Element, now: WallTime) -> ClusterOptions {
     }
 }
 
-/// Collects the options of a document, and gives those with an old name the current one, too.
+/// Collects the cluster properties of a CIB, adding the current name for each legacy name.
 fn pairs_of(document: &Element, context: &Context<'_>, next: &mut NextChange) -> Pairs {
     let mut all = Pairs::new();
     if let Some(config) = document.at(&["configuration", "crm_config"]) {
@@ -69,7 +70,7 @@ fn pairs_of(document: &Element, context: &Context<'_>, next: &mut NextChange) ->
     all
 }
 
-/// Reads the properties of a document.
+/// Parses the cluster properties of a CIB.
 pub(crate) fn read(document: &Element, context: &Context<'_>, next: &mut NextChange) -> Properties {
     let all = pairs_of(document, context, next);
     let text = |name: &str| all.get(name).map(String::as_str);
@@ -85,7 +86,7 @@ pub(crate) fn read(document: &Element, context: &Context<'_>, next: &mut NextCha
         Some("ignore") => QuorumPolicy::Ignore,
         Some("freeze") => QuorumPolicy::Freeze,
         Some("demote") => QuorumPolicy::Demote,
-        // a partition that was never quorate has nothing that others might be running, too
+        // A partition that never had quorum runs no resources, so it need not fence itself.
         Some("suicide" | "fence") if fencing && (quorate || panic) => QuorumPolicy::Fence,
         _ => QuorumPolicy::Stop,
     };

@@ -1,5 +1,5 @@
-//! Where resources have been put so far, and which nodes could take them: what placing asks and
-//! the phases after it ask as well.
+//! A read-only view of resource assignments and node availability, used during and after the
+//! assignment phase.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -13,28 +13,28 @@ use crate::basics::role::Role;
 use crate::state::cluster::{Cluster, Placement};
 use crate::state::ledger::Scores;
 
-/// Where a resource will be.
+/// The assignment state of a resource.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Home {
     pub(crate) node: Option<NodeIx>,
-    /// Not decided yet.
+    /// `true` if the resource has not been assigned yet.
     pub(crate) provisional: bool,
     pub(crate) assigning: bool,
     pub(crate) merging: bool,
 }
 
-/// What there is, or is needed, of each kind of capacity.
+/// Utilization or capacity values, by name.
 pub(crate) type Amounts = BTreeMap<String, i64>;
 
-/// A look at everything that decides about nodes.
+/// A read-only view of the scores, assignments and node capacities.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Scene<'a> {
     pub(crate) cluster: &'a Cluster,
     pub(crate) scores: &'a Scores,
     pub(crate) homes: &'a [Home],
-    /// Resources assigned to each node so far.
+    /// The number of resources assigned to each node so far.
     pub(crate) counts: &'a [i64],
-    /// Free capacity of each node.
+    /// The free capacity of each node.
     pub(crate) free: &'a [Amounts],
 }
 
@@ -43,13 +43,14 @@ impl Scene<'_> {
         self.homes.get(rsc.position()).and_then(|home| home.node)
     }
 
-    /// The nodes that a resource may be assigned to, by name.
+    /// Returns a resource's allowed nodes, sorted by name.
     pub(crate) fn candidates_in_order(&self, rsc: ResourceIx) -> Vec<NodeIx> {
         let order = self.cluster.node_order.iter().copied();
         order.filter(|node| self.scores.allowed(rsc, *node)).collect()
     }
 
-    /// Tells whether a node can take resources; a score, if given, must not be negative.
+    /// Returns `true` if a node can run resources and `score`, if given, is not negative. With
+    /// `guest`, a guest node also needs an assigned container.
     pub(crate) fn available(&self, node: NodeIx, score: Option<Score>, guest: bool) -> bool {
         let host = &self.cluster[node];
         if !host.online || host.shutdown || host.unclean || host.standby || host.maintenance {
@@ -64,7 +65,8 @@ impl Scene<'_> {
         true
     }
 
-    /// A candidate with its score, as far as it can take resources now.
+    /// Pairs a node with the resource's score on it, using `-INFINITY` if the node is unavailable.
+    /// Returns `None` if the node is not allowed.
     fn rated(&self, rsc: ResourceIx, node: NodeIx) -> Option<(NodeIx, Score)> {
         let score = || match self.available(node, None, false) {
             true => self.scores.get(rsc, node),
@@ -73,7 +75,7 @@ impl Scene<'_> {
         self.scores.allowed(rsc, node).then(|| (node, score()))
     }
 
-    /// The best of some nodes for a resource.
+    /// Returns the best node for a resource out of those that `among` accepts.
     pub(crate) fn best_node(
         &self,
         rsc: ResourceIx,
@@ -88,11 +90,11 @@ impl Scene<'_> {
         rated.min_by(|a, b| self.compare_nodes(*a, *b, active)).map(|(node, _)| node)
     }
 
-    /// Sorts nodes for a resource, the best first.
+    /// Returns a resource's allowed nodes, best first.
     pub(crate) fn sorted_nodes(&self, rsc: ResourceIx, active: Option<NodeIx>) -> Vec<NodeIx> {
         let rated = |node: &NodeIx| self.rated(rsc, *node);
-        // free capacity makes no strict order, so it matters in which one the nodes are before; else
-        // equals stay in that of their names (unlike in lists, digits are just letters here)
+        // Comparing free capacity is not a total order, so the initial order affects the result.
+        // With other strategies, ties keep the plain string order of the node names.
         let balanced = self.cluster.properties.placement == Placement::Balanced;
         let mut nodes: Vec<(NodeIx, Score)> = if balanced {
             self.cluster.node_order.iter().filter_map(rated).collect()
@@ -127,7 +129,7 @@ impl Scene<'_> {
         }
     }
 
-    /// The node or nodes that a resource (or what is in it) is assigned to.
+    /// Returns the nodes that a resource or its descendants are assigned to.
     pub(crate) fn assigned_nodes(&self, rsc: ResourceIx) -> Vec<NodeIx> {
         let mut found = Vec::new();
         for part in self.cluster.family(rsc) {
@@ -141,7 +143,7 @@ impl Scene<'_> {
         found
     }
 
-    /// The assigned node if there is exactly one.
+    /// Returns the assigned node if there is exactly one.
     pub(crate) fn assigned_node(&self, rsc: ResourceIx) -> Option<NodeIx> {
         if self.cluster[rsc].is_primitive() {
             return self.home(rsc);
@@ -149,7 +151,8 @@ impl Scene<'_> {
         single(&self.assigned_nodes(rsc))
     }
 
-    /// The one node that a resource is active on, or is assigned to.
+    /// Returns a resource's active node if `current` is set, and its assigned node otherwise.
+    /// Returns `None` unless there is exactly one.
     fn location(&self, rsc: ResourceIx, current: bool) -> Option<NodeIx> {
         if !current {
             return self.assigned_node(rsc);
@@ -161,8 +164,8 @@ impl Scene<'_> {
         single(&self.cluster.active_nodes(rsc))
     }
 
-    /// The instance of a clone, or the container of a bundle, that goes with a resource: the one
-    /// on the resource's node or, while it has none, on the best node that has one.
+    /// Returns the clone instance or bundle container that is on the same node as `rsc`. If `rsc`
+    /// has no node, uses its best node that has such an instance.
     pub(crate) fn compatible(
         &self,
         rsc: ResourceIx,
@@ -199,7 +202,7 @@ fn single(nodes: &[NodeIx]) -> Option<NodeIx> {
     }
 }
 
-/// Compares free capacity: the node with more sorts first.
+/// Compares free capacity. The node with more capacity sorts first.
 pub(crate) fn compare_capacity(a: &Amounts, b: &Amounts) -> Ordering {
     let mut balance = 0_i64;
     let get = |amounts: &Amounts, name: &str| amounts.get(name).copied().unwrap_or(0);

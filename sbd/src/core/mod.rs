@@ -1,8 +1,10 @@
-//! Decides whether this node may go on.
+//! Decides whether this node may keep running.
 //!
-//! Sans-io: the caller says what was read, and when the reading began. The watchdog is fed only for a
-//! newer proof that this node may live. A node whose last proof is older than the watchdog's time
-//! ends itself; the watchdog does it where the program cannot.
+//! This module does no I/O. The caller reports each read and the time at which it began. A *proof*
+//! is evidence that the node may run: a disk read that found no fencing message, or a report that
+//! the node has quorum. The watchdog is fed only when a newer proof arrives. If the last proof is
+//! older than the watchdog timeout, the node fences itself. If this program hangs, the watchdog
+//! resets the host.
 #![warn(clippy::wildcard_enum_match_arm)]
 
 use model::Monotonic;
@@ -10,96 +12,98 @@ use model::Monotonic;
 use crate::layout::{Message, Timeouts};
 use crate::settings::{Ending, TimeoutAction};
 
-/// What the node daemon says of this node.
+/// The cluster state of this node, as reported by the node daemon.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClusterState {
-    /// It has quorum, and nobody wants it fenced.
+    /// The node has quorum, and no fencing of it is pending.
     Whole,
-    /// It has no quorum, or a fencing of it is pending. The text says which.
+    /// The node has no quorum, or a fencing of it is pending. Contains the reason.
     Lost(String),
-    /// It has left in order: nothing of the cluster runs here.
+    /// The node has left the cluster cleanly and runs no resources.
     Left,
-    /// It must end at once.
+    /// The node must fence itself immediately. Contains the reason.
     Condemned(String),
 }
 
-/// What happened.
+/// An input to the state machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// The mailbox on a disk has nothing against this node. The reading began at that time.
+    /// The mailbox on `disk` contained no fencing message. The read began at `at`.
     DiskRead { disk: usize, at: Monotonic, timeouts: Timeouts },
     /// A disk cannot be used.
     DiskLost { disk: usize, why: String },
-    /// The mailbox on a disk has a message.
+    /// This node's mailbox on a disk contains a message.
     Told { message: Message, sender: String },
-    /// What the node daemon said at that time.
+    /// The node daemon reported `state` at time `at`.
     Cluster { at: Monotonic, state: ClusterState },
-    /// This daemon was told to end.
+    /// The sbd daemon received a request to exit.
     Terminate,
     /// Time passed.
     Tick,
 }
 
-/// What must now be done, in order.
+/// An action that the caller must perform. Effects must be performed in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Begin with the watchdog, which resets the host after so many seconds without food. `is_relied_on`: the
-    /// other nodes have counted on that since a former incarnation of this daemon.
+    /// Arm the watchdog with a timeout of `seconds`. `is_relied_on` is `true` if the other nodes
+    /// already relied on the watchdog before this daemon restarted.
     Arm { seconds: u32, is_relied_on: bool },
     /// Feed the watchdog.
     Feed,
-    /// From now on the other nodes rely on the end of this host when it is without them, or no longer.
-    /// The next incarnation of this daemon must know.
+    /// Record whether the other nodes rely on this host to fence itself when it loses the cluster.
+    /// The value must survive a restart of this daemon.
     Rely(bool),
-    /// End this host.
+    /// Reset, power off or crash this host.
     End { ending: Ending, flush: bool, why: String },
-    /// Give the watchdog back and end the daemon.
+    /// Disarm the watchdog and exit the daemon.
     Stop { why: String },
-    /// Something an administrator should read.
+    /// Log a warning.
     Warn(String),
 }
 
 #[derive(Clone, Debug, Default)]
 struct Disk {
-    /// The last time at which its mailbox had nothing against this node.
+    /// The time of the last read that found no fencing message in this node's mailbox.
     read: Option<Monotonic>,
     trouble: Option<String>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Cluster {
-    /// It runs here and has been whole.
+    /// `true` if the node daemon has reported `Healthy` and has not left the cluster since.
     is_seen: bool,
     whole: Option<Monotonic>,
     trouble: Option<String>,
 }
 
-/// See the module.
+/// The state machine that decides when to feed the watchdog and when to fence this host.
 #[derive(Clone, Debug)]
 pub struct Guard {
     disks: Vec<Disk>,
     cluster: Cluster,
-    /// Those of the first disk that was read: all must have the same.
+    /// The timeouts of the first disk that was read. All disks must have the same timeouts.
     timeouts: Option<Timeouts>,
     watchdog_seconds: u32,
     timeout_action: TimeoutAction,
-    /// A node that has lost its disks keeps running while it has quorum.
+    /// `true` if the node keeps running without its disks as long as it has quorum.
     survives_with_quorum: bool,
-    /// The proof for which the watchdog was fed last.
+    /// The time of the proof for which the watchdog was last fed.
     fed: Option<Monotonic>,
-    /// A former incarnation of this daemon had seen the cluster: whether this node is still in it is to be
-    /// heard within the watchdog's time.
+    /// The start of the current watchdog period, if this daemon restarted while the node was a
+    /// cluster member. A new proof must arrive within the watchdog timeout from this time.
     resumed: Option<Monotonic>,
-    /// What was told of it last.
+    /// The value of the last `Effect::Rely`.
     is_relied_on: bool,
     is_terminating: bool,
     has_ended: bool,
 }
 
 impl Guard {
-    /// Makes one for so many disks. The watchdog's time is that of the disks, if there are any.
-    /// `resumed`: if a former incarnation of this daemon was relied on, its [`Self::last_proof`], or else the
-    /// present time.
+    /// Creates a state machine for the given number of disks.
+    ///
+    /// If there are disks, their watchdog timeout overrides `watchdog_seconds`. If the other nodes
+    /// relied on the previous instance of this daemon, pass its [`Self::last_proof`] as `resumed`,
+    /// or the current time if it had none.
     pub fn new(
         disks: usize,
         watchdog_seconds: u32,
@@ -121,25 +125,26 @@ impl Guard {
         }
     }
 
-    /// Makes the loss of the disks end this host even while it has quorum.
+    /// Makes the host fence itself when it loses its disks, even if it has quorum.
     pub fn require_disks(&mut self) {
         self.survives_with_quorum = false;
     }
 
-    /// Returns the time from which the host's remaining life counts, if only its watchdog fences it.
+    /// Returns the time from which the watchdog timeout counts, or `None` if sbd uses disks.
     ///
-    /// The next incarnation of this daemon must resume from this time. The kernel feeds the watchdog once more when
-    /// this process dies, so a fresh start would let the host live for longer than the other nodes wait.
+    /// A restarted daemon must resume from this time. The kernel feeds the watchdog once more when
+    /// this process dies, so a fresh start would let the host run for longer than the other nodes
+    /// wait.
     pub fn last_proof(&self) -> Option<Monotonic> {
         self.fed.filter(|_| self.disks.is_empty())
     }
 
-    /// Returns `true` while the other nodes rely on the end of this host.
+    /// Returns `true` if the other nodes rely on this host to fence itself.
     pub fn is_relied_on(&self) -> bool {
         self.is_relied_on
     }
 
-    /// Advances by one event and appends what the caller must now do to `out`.
+    /// Handles one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Monotonic, event: Event, out: &mut Vec<Effect>) {
         if self.has_ended {
             return;
@@ -239,12 +244,13 @@ impl Guard {
         u64::from(seconds) * 1_000
     }
 
-    /// Returns the last time at which this node was known to be allowed to live.
+    /// Returns the last time at which this node was known to be allowed to run.
     fn proof(&self, now: Monotonic) -> Option<Monotonic> {
         if self.disks.is_empty() {
             return if self.cluster.is_seen { self.cluster.whole } else { Some(now) };
         }
-        // whoever fences needs most of the disks, so a node that reads the others has missed nothing
+        // Fencing must write to a majority of the disks, so reading this many disks cannot miss a
+        // message.
         let needed = if self.disks.len() < 3 { 1 } else { 2 };
         let mut read: Vec<Option<Monotonic>> = self.disks.iter().map(|disk| disk.read).collect();
         read.sort();
@@ -257,7 +263,7 @@ impl Guard {
         if proof.is_none() && self.is_terminating && !self.cluster.is_seen {
             return self.stop(out);
         }
-        // the watchdog still runs from the former incarnation, and is not to be fed without a proof
+        // After a restart the watchdog is still armed, and must not be fed without a proof.
         let resumed = self.resumed.filter(|_| self.cluster.is_seen && self.fed.is_none());
         let Some(last) = proof.or(resumed) else { return };
         let is_armed = self.fed.is_some() || proof.is_none();
@@ -270,7 +276,8 @@ impl Guard {
             return self.end(ending, flush, why, out);
         }
         let Some(proof) = proof else { return };
-        // the others count on the end of a node that is in the cluster, and has not left it in order
+        // Do not exit before the node has left the cluster cleanly, because the other nodes rely on
+        // it to fence itself.
         if self.is_terminating && !self.cluster.is_seen {
             return self.stop(out);
         }

@@ -1,4 +1,4 @@
-//! What a node does that loses its disks, its cluster, or both.
+//! Tests for a node that loses its disks, its cluster, or both.
 
 use model::Monotonic;
 
@@ -37,7 +37,7 @@ impl Story {
         self.tell(Event::Cluster { at: Monotonic(self.now), state })
     }
 
-    /// Returns after how many seconds without any news the node ends.
+    /// Returns the number of seconds without input after which the node fences itself.
     fn ends_after(mut self) -> Option<u64> {
         (0..60).find(|_| {
             let ends = self.tell(Event::Tick).iter().any(|e| matches!(e, Effect::End { .. }));
@@ -139,7 +139,7 @@ fn the_daemon_ends_only_when_nobody_relies_on_it() {
         let out = story.cluster(ClusterState::Left);
         assert!(stops(&out), "{end:?}, {disks} disks: {out:?}");
 
-        // the others wait for the end of a node that has lost them
+        // The other nodes rely on a node that has lost the cluster to fence itself.
         let mut story = Story::new(disks);
         story.cluster(ClusterState::Whole);
         story.now += 2_000;

@@ -1,6 +1,7 @@
-//! Fencings from before a restart of the node daemons.
+//! The history of fencings from before a restart of the node daemons.
 //!
-//! They are only displayed. No decision reads them, so an outdated copy on a disk cannot count as a proof.
+//! Archived fencings are only displayed. They never affect decisions, so a stale copy on disk
+//! cannot confirm that a node is off.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +10,13 @@ use serde::{Deserialize, Serialize};
 
 use super::history::{RECORDS_MAX, Record, State};
 
-/// Ended fencings, as a node stores them and as members exchange them.
+/// A set of finished fencings that nodes store on disk and exchange with each other.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Archive {
-    /// The oldest first.
+    /// The records, oldest first.
     records: Vec<Record>,
-    /// For each target, the end of the newest fencing that an operator has deleted. A node that was off at that time
-    /// must not bring older ones back. The empty name stands for all targets.
+    /// The end time of the newest deleted fencing, per target. This prevents a node that missed the
+    /// deletion from restoring older records. The empty name stands for all targets.
     deleted_until: BTreeMap<String, WallTime>,
 }
 
@@ -41,7 +42,7 @@ impl Archive {
         let mut all = std::mem::take(&mut self.records);
         all.extend(records);
         all.retain(|record| record.has_ended() && !self.is_deleted(record));
-        // Of two copies, the one with the later verdict stays.
+        // Of two copies of a record, prefer the refuted one, and then the successful one.
         all.sort_by_key(|record| {
             (record.began, record.id, !record.refuted, record.state != State::Done)
         });
@@ -49,7 +50,8 @@ impl Archive {
         self.records = all.split_off(all.len().saturating_sub(RECORDS_MAX));
     }
 
-    /// Deletes the fencings of one target or of all. `current` are the records that the fencer deletes with them.
+    /// Deletes the fencings of `target`, or all fencings if it is `None`. `current` holds the
+    /// unarchived records that are deleted at the same time.
     pub(super) fn delete<'a>(
         &mut self,
         target: Option<&str>,

@@ -11,24 +11,25 @@ use super::device::{self, AgentTraits};
 use super::topology::{self, Level};
 use super::trusted_watchdogs::TrustedWatchdogs;
 
-/// The property that limits fencings, see [`super::limit`]. 0 means no limit.
+/// The cluster property that limits the number of fencings (see [`super::limit`]). 0 means no
+/// limit.
 pub(super) const LIMIT_PROPERTY: &str = "fencing-limit";
 
 /// The default of `stonith-timeout`.
 const TIMEOUT_MS: u64 = 60_000;
 
-/// Everything that the configuration and the agents say about fence devices.
+/// The fencing configuration together with the metadata of the fence agents.
 #[derive(Clone, Debug)]
 pub(super) struct Catalog {
     config: Arc<Element>,
     read_at: WallTime,
-    /// Sorted by descending priority.
+    /// The devices, sorted by descending priority.
     devices: Vec<FenceDevice>,
-    /// The devices of the type `fence_watchdog`. They run no agent, so `devices` lacks them.
+    /// The devices of type `fence_watchdog`. They run no agent, so they are not in `devices`.
     watchdogs: TrustedWatchdogs,
     levels: Vec<Level>,
     properties: BTreeMap<String, String>,
-    /// The metadata of each agent, or the reason why it gave none.
+    /// The metadata of each agent, or the error from fetching it.
     traits: BTreeMap<String, Result<AgentTraits, String>>,
     /// The devices whose monitor succeeds on this node.
     active: BTreeSet<String>,
@@ -70,13 +71,14 @@ impl Catalog {
         self.properties = pengine::cluster_options(&config, now).values;
         (self.config, self.read_at) = (config, now);
         let mut agents: BTreeSet<String> = self.devices.iter().map(|d| d.agent.clone()).collect();
-        // An agent that failed may have been installed since.
+        // Retry agents that failed, because they may have been installed in the meantime.
         self.traits.retain(|agent, traits| traits.is_ok() && agents.contains(agent));
         agents.retain(|agent| !self.traits.contains_key(agent));
         agents
     }
 
-    /// Returns the configuration if a rule with a date has changed the parameters of a device since it was read.
+    /// Returns the configuration if it must be read again because a date rule has changed a
+    /// device's parameters.
     pub(super) fn expired_config(&self, now: WallTime) -> Option<Arc<Element>> {
         let has_expired = |device: &FenceDevice| {
             device.valid_until.is_some_and(|end| self.read_at < end && end <= now)
@@ -113,12 +115,12 @@ impl Catalog {
         self.changed_at.get(id).copied()
     }
 
-    /// Returns an agent's metadata, or `None` while the agent is being asked for it.
+    /// Returns an agent's metadata, or `None` while it is still being fetched.
     pub(super) fn traits(&self, agent: &str) -> Option<Result<&AgentTraits, &String>> {
         self.traits.get(agent).map(Result::as_ref)
     }
 
-    /// Returns the agents that gave no metadata.
+    /// Returns the agents whose metadata could not be fetched.
     pub(super) fn failed_agents(&self) -> impl Iterator<Item = &String> {
         self.traits.iter().filter(|(_, traits)| traits.is_err()).map(|(agent, _)| agent)
     }

@@ -1,11 +1,11 @@
-//! Tools that wait for the end of a fencing.
+//! Tracks the clients that wait for a fencing to finish.
 
 use super::history::{Record, State};
 use super::interface::Effect;
 use super::outbox::Outbox;
 use super::request::{Action, ClientId, Request, Target};
 
-/// The waiting clients, each with the target and the action that it asked for.
+/// The waiting clients, each with its requested target and action.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Clients(Vec<(ClientId, Target, Action)>);
 
@@ -14,7 +14,7 @@ impl Clients {
         self.0.push((client, request.target.clone(), request.action));
     }
 
-    /// Answers the clients that waited for a fencing that has ended.
+    /// Sends the result of a finished fencing to the clients that wait for it.
     pub(super) fn answer(&mut self, record: &Record, out: &mut Outbox<'_>) {
         let Request { target, action: done, .. } = &record.request;
         let waits = |(_, other, action): &mut (ClientId, Target, Action)| {

@@ -6,17 +6,18 @@ use model::{BootId, NodeId, NodeName, View};
 
 use super::request::Target;
 
-/// The configured nodes and the current view.
+/// The configured nodes and the current membership view.
 #[derive(Clone, Debug)]
 pub(super) struct Cluster {
     me: NodeId,
     view: View,
     nodes: BTreeMap<NodeId, NodeName>,
-    /// A node counts as lost after this silence.
+    /// The token timeout, after which a silent node is considered lost.
     token_ms: u64,
-    /// Boots that members have named in their own messages, and that the view does not show yet.
+    /// Boot IDs that members have reported in messages but that are not yet in the membership view.
     announced_boots: BTreeMap<NodeId, BootId>,
-    /// Nodes that have connected and are not members yet. They have got the history, so they need its changes.
+    /// Nodes that have connected but are not members yet. They have received the fencing history,
+    /// so they must also receive updates to it.
     joining: BTreeSet<NodeId>,
 }
 
@@ -41,26 +42,26 @@ impl Cluster {
         self.nodes = nodes;
     }
 
-    /// Installs a view and returns the previous one.
+    /// Installs a membership view and returns the previous one.
     pub(super) fn set_view(&mut self, view: View) -> View {
         self.announced_boots.retain(|node, boot| !view.has_boot(*node, *boot));
         self.joining.retain(|node| !view.members.contains_key(node));
         std::mem::replace(&mut self.view, view)
     }
 
-    /// Notes that a node has connected.
+    /// Records that a node has connected.
     pub(super) fn connected(&mut self, node: NodeId) {
         if !self.is_present(node) {
             self.joining.insert(node);
         }
     }
 
-    /// Returns the nodes that must hear of each change of a record.
+    /// Returns the nodes that must receive every update of a fencing record.
     pub(super) fn subscribers(&self) -> impl Iterator<Item = NodeId> {
         self.others().chain(self.joining.iter().copied())
     }
 
-    /// Notes that a member runs in this boot, even if the view still shows an earlier one.
+    /// Records a member's current boot ID, which the membership view may not show yet.
     pub(super) fn announce_boot(&mut self, node: NodeId, boot: BootId) {
         if !self.view.has_boot(node, boot) {
             self.announced_boots.insert(node, boot);
@@ -89,7 +90,7 @@ impl Cluster {
         2 * self.view.members.len() > self.nodes.len()
     }
 
-    /// Returns `true` for this node and for the members of the view.
+    /// Returns `true` if `node` is this node or a current member.
     pub(super) fn is_present(&self, node: NodeId) -> bool {
         node == self.me || self.view.members.contains_key(&node)
     }
@@ -105,7 +106,7 @@ impl Cluster {
         name.map_or_else(|| node.to_string(), ToString::to_string)
     }
 
-    /// Returns the boot in which the target is a member.
+    /// Returns the target's current boot ID, or `None` if it is not a member.
     pub(super) fn boot_of(&self, target: &Target) -> Option<BootId> {
         Some(self.view.members.get(&target.node?)?.boot)
     }
@@ -114,12 +115,13 @@ impl Cluster {
         self.boot_of(target).is_some()
     }
 
-    /// Returns `true` if the target is a member in the boot that is to be fenced.
+    /// Returns `true` if the target is a member and has not rebooted since the fencing was
+    /// requested.
     pub(super) fn is_running(&self, target: &Target) -> bool {
         target.boot.is_some() && self.boot_of(target) == target.boot
     }
 
-    /// Returns `true` if the target is a member in a later boot. The boot that is to be fenced has ended then.
+    /// Returns `true` if the target is a member with a different boot ID than the one to be fenced.
     pub(super) fn has_rebooted(&self, target: &Target) -> bool {
         let (Some(node), Some(fenced)) = (target.node, target.boot) else { return false };
         let is_view_behind = self.announced_boots.get(&node) == Some(&fenced);

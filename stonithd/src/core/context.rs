@@ -1,4 +1,4 @@
-//! The state that all duties of the fencer read. Only [`super::Fencer`] changes it.
+//! The state that all components of the fencer read. Only [`super::Fencer`] modifies it.
 
 use std::borrow::Cow;
 
@@ -12,11 +12,11 @@ use super::interface::{Call, Now};
 use super::request::Action;
 use super::self_fencing::SelfFencing;
 
-/// The time of the current event, and the fencer's knowledge of the cluster.
+/// The time of the current event and the fencer's shared state.
 #[derive(Clone, Debug)]
 pub(super) struct Context {
     pub(super) now: Now,
-    /// See [`super::Event::Listen`].
+    /// The time until which the membership view may be stale. See [`super::Event::Listen`].
     pub(super) listens_until: Monotonic,
     pub(super) cluster: Cluster,
     pub(super) catalog: Catalog,
@@ -25,12 +25,13 @@ pub(super) struct Context {
 }
 
 impl Context {
-    /// Returns a device with the parameters that its rules give on this node.
+    /// Returns a device with its parameter rules evaluated for this node.
     pub(super) fn local_device(&self, id: &str) -> Option<Cow<'_, FenceDevice>> {
         Some(self.catalog.device(id)?.on(&self.cluster.name_of(self.cluster.me())))
     }
 
-    /// Returns the devices that this node may use, with the parameters that their rules give here.
+    /// Returns the devices that this node may use, with their parameter rules evaluated for this
+    /// node.
     pub(super) fn usable_devices(&self) -> impl Iterator<Item = Cow<'_, FenceDevice>> {
         let me = self.cluster.name_of(self.cluster.me());
         let devices = self.catalog.devices().iter();
@@ -39,22 +40,23 @@ impl Context {
         allowed.into_iter().map(move |one| one.on(&me))
     }
 
-    /// Returns the records that have not ended and whose coordinator is present.
+    /// Returns the unfinished fencings whose coordinator is still a member.
     pub(super) fn in_progress(&self) -> impl Iterator<Item = &Record> {
         self.history.open().filter(|record| self.cluster.is_present(record.id.by))
     }
 
-    /// Returns `true` while this node does not trust its view after a standstill.
+    /// Returns `true` while the membership view may be stale because this node was stalled.
     pub(super) fn is_listening(&self) -> bool {
         self.now.monotonic < self.listens_until
     }
 
-    /// Returns `true` if any member is fencing this node.
+    /// Returns `true` if any member is fencing the node called `name`.
     pub(super) fn is_being_fenced(&self, name: &str) -> bool {
         self.in_progress().any(|record| record.is_fencing() && record.request.target.is_named(name))
     }
 
-    /// Returns `true` if a call switches a node on, and is not a step of a fencing that is still in progress.
+    /// Returns `true` if `call` switches a node on and is not a step of an `off` or `reboot`
+    /// fencing.
     pub(super) fn is_unfencing(&self, call: &Call) -> bool {
         let record = self.history.get(call.fencing);
         call.action == Action::On && record.is_none_or(|record| !record.request.action.ends_boot())

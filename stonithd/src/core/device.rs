@@ -1,4 +1,4 @@
-//! The parameters of a fence device that the fencer reads (`pcmk_…`), and the input of its agent.
+//! Interprets the `pcmk_*` parameters of a fence device and builds the input of its agent.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::request::Action;
 
-/// The parameters that take the target, the usual one first.
+/// The agent parameters that can name the target, in order of preference.
 const HOST_ARGUMENTS: [&str; 2] = ["port", "plug"];
 
 /// The default number of attempts of an action.
@@ -17,16 +17,16 @@ const ATTEMPTS: u32 = 2;
 /// The pause between two attempts.
 pub(crate) const RETRY_PAUSE_MS: u64 = 1_000;
 
-/// What an agent's metadata tells.
+/// The properties of a fence agent, taken from its metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgentTraits {
-    /// The parameter that takes the target: `port` or `plug`; none has neither.
+    /// The parameter that names the target (`port` or `plug`), or `None` if the agent has neither.
     pub host_argument: Option<String>,
-    /// The actions it has.
+    /// The supported actions.
     pub actions: BTreeSet<String>,
-    /// Nodes are given their storage back with it before resources start there.
+    /// `true` if a node must be unfenced with this agent before it can run resources.
     pub unfences: bool,
-    /// Only the target itself can do that.
+    /// `true` if the `on` action must run on the target itself.
     pub on_target: bool,
     /// The parameters whose values are secret.
     #[serde(default)]
@@ -39,10 +39,10 @@ impl AgentTraits {
         !self.actions.is_empty() && !self.actions.contains(action)
     }
 
-    /// Reads them out of the metadata.
+    /// Parses an agent's metadata.
     ///
     /// # Errors
-    /// It is not XML.
+    /// Returns an error if the metadata is not valid XML.
     pub fn read(metadata: &str) -> Result<Self, cib::ParseError> {
         let root = cib::parse(metadata.trim_start())?;
         let is_set = |value: Option<&str>| value.is_some_and(model::is_true);
@@ -66,16 +66,16 @@ impl AgentTraits {
     }
 }
 
-/// How it is known which nodes a device can act on (`pcmk_host_check`).
+/// The method that determines which nodes a device can fence (`pcmk_host_check`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HostCheck {
-    /// Its parameters name them.
+    /// The nodes are listed in `pcmk_host_list` or `pcmk_host_map`.
     StaticList,
-    /// The agent lists them.
+    /// The agent's `list` action returns the nodes.
     DynamicList,
-    /// The agent is asked for the state of each.
+    /// The agent's `status` action is run for the target.
     Status,
-    /// It can act on all.
+    /// The device can fence any node.
     Any,
 }
 
@@ -114,7 +114,7 @@ pub(crate) fn host_check(device: &FenceDevice, traits: &AgentTraits) -> HostChec
 pub(crate) enum Coverage {
     Yes,
     No,
-    /// The agent failed, for this reason.
+    /// The agent failed with this error.
     Unknown(String),
     /// The check needs the output of the agent's `list`.
     NeedsList,
@@ -122,9 +122,11 @@ pub(crate) enum Coverage {
     NeedsStatus,
 }
 
-/// Checks whether a device can act on a target, given the results of `list` and `status` that are known so far.
+/// Checks whether a device can fence a target, given the results of `list` and `status` that are
+/// known so far.
 ///
-/// The fencer, `stonith_admin --list` and the doctor all use this function, so they agree.
+/// The fencer, `stonith_admin --list` and the `doctor` command all use this function, so their
+/// results agree.
 pub(crate) fn coverage(
     device: &FenceDevice,
     traits: &AgentTraits,
@@ -156,25 +158,26 @@ pub(crate) fn coverage(
     }
 }
 
-/// Returns `true` if `status` replaces a `list` that fails. An account may be allowed to switch one machine and
-/// not to list all of them.
+/// Returns `true` if `status` should be tried when `list` fails. The device account may be allowed
+/// to control one machine but not to list all of them.
 pub(super) fn falls_back_to_status(device: &FenceDevice, traits: &AgentTraits) -> bool {
     get(device, "pcmk_host_check").is_none() && traits.actions.contains("status")
 }
 
-/// Returns `true` if an agent has listed the target. A map can give a target several plugs, like `2,3`.
+/// Returns `true` if the target appears in the output of `list`. If `pcmk_host_map` assigns several
+/// plugs, such as `2,3`, all of them must appear.
 pub(super) fn is_listed(device: &FenceDevice, listed: &BTreeSet<String>, target: &str) -> bool {
     let has = |plug: &str| listed.iter().any(|name| name.eq_ignore_ascii_case(plug));
     let plug = plug(device, target);
     has(&plug) || plug.split(',').all(has)
 }
 
-/// Tells whether a device's parameters name a node.
+/// Returns `true` if `pcmk_host_list` or `pcmk_host_map` contains the target.
 pub(crate) fn names(device: &FenceDevice, target: &str) -> bool {
     named(device).iter().any(|name| name.eq_ignore_ascii_case(target))
 }
 
-/// Returns the nodes that a device's parameters name.
+/// Returns the nodes in `pcmk_host_list` and `pcmk_host_map`.
 pub(crate) fn named(device: &FenceDevice) -> Vec<String> {
     let listed = get(device, "pcmk_host_list").unwrap_or_default();
     let separates = |c: char| c.is_whitespace() || matches!(c, ',' | ';');
@@ -186,29 +189,29 @@ pub(crate) fn named(device: &FenceDevice) -> Vec<String> {
     names
 }
 
-/// Returns the name under which a device knows a node.
+/// Returns the device's name for a node, according to `pcmk_host_map`.
 pub(crate) fn plug(device: &FenceDevice, target: &str) -> String {
     mapped(get(device, "pcmk_host_map"), target).unwrap_or_else(|| target.to_owned())
 }
 
-/// Finds a node in a map.
+/// Looks up `target` in a map such as `pcmk_host_map`.
 fn mapped(map: Option<&str>, target: &str) -> Option<String> {
     let own = |(name, _): &(String, String)| name.eq_ignore_ascii_case(target);
     entries(map?).into_iter().find(own).map(|(_, value)| value)
 }
 
-/// Reads a map like `node1:1;node2:2,3`.
+/// Parses a map such as `node1:1;node2:2,3`.
 fn entries(map: &str) -> Vec<(String, String)> {
     map_entries(map).iter().filter_map(|entry| pair(entry)).collect()
 }
 
-/// Reads a name and its value.
+/// Parses an entry of the form `NAME:VALUE` or `NAME=VALUE`.
 pub(super) fn pair(entry: &str) -> Option<(String, String)> {
     let (name, value) = entry.split_once([':', '='])?;
     (!value.is_empty()).then(|| (name.to_owned(), value.to_owned()))
 }
 
-/// Parts a map; a backslash keeps a blank in a name.
+/// Splits a map at semicolons and whitespace. A backslash escapes the next character.
 pub(super) fn map_entries(map: &str) -> Vec<String> {
     let mut entries = vec![String::new()];
     let mut is_escaped = false;
@@ -242,8 +245,8 @@ pub(super) fn digest(device: &FenceDevice) -> String {
     cib::digest::operation(all, 0, cib::digest::Parameters::All)
 }
 
-/// Returns `pcmk_ACTION_SETTING`. If a reboot runs as `off` because the agent cannot reboot, the setting of `off`
-/// comes first.
+/// Returns the parameter `pcmk_ACTION_SETTING`. If `reboot` runs as `off` because the agent cannot
+/// reboot, the setting for `off` takes precedence.
 fn setting<'a>(
     device: &'a FenceDevice,
     traits: &AgentTraits,
@@ -272,7 +275,7 @@ pub(crate) fn attempts(device: &FenceDevice, traits: &AgentTraits, action: &str)
     own.unwrap_or(ATTEMPTS).max(1)
 }
 
-/// Returns how many agents may use a device at once; none = any number.
+/// Returns the maximum number of concurrent actions on a device, or `None` if there is no limit.
 pub(super) fn action_limit(device: &FenceDevice) -> Option<usize> {
     let text = get(device, "pcmk_action_limit").and_then(|text| text.trim().parse::<i64>().ok());
     match text.unwrap_or(1) {
@@ -281,8 +284,8 @@ pub(super) fn action_limit(device: &FenceDevice) -> Option<usize> {
     }
 }
 
-/// Returns the shortest and the longest delay before a device acts on a node: the base is certain,
-/// the rest is left to chance, so that two nodes that fence each other don't act at once.
+/// Returns the minimum and maximum delay before a device fences `target`. A random delay in this
+/// range keeps two nodes from fencing each other at the same moment.
 pub(super) fn delay_ms(device: &FenceDevice, target: &str) -> (u64, u64) {
     let base = get(device, "pcmk_delay_base");
     let own = mapped(base, target).and_then(|text| span(&text));
@@ -293,11 +296,13 @@ pub(super) fn delay_ms(device: &FenceDevice, target: &str) -> (u64, u64) {
     }
 }
 
-/// Returns what the agent calls an action. An agent that cannot reboot switches off: switching on
-/// again could give a node that still runs its storage back.
+/// Returns the action name to pass to the agent.
+///
+/// If the agent cannot reboot, `reboot` becomes `off`. No `on` follows, because that could restore
+/// storage access to a node that is still running.
 pub(super) fn agent_action(device: &FenceDevice, traits: &AgentTraits, action: &str) -> String {
     let own = get(device, &format!("pcmk_{action}_action"));
-    // `action=off` is the old spelling of `pcmk_reboot_action=off`
+    // `action=off` is the legacy form of `pcmk_reboot_action=off`.
     let wants_off = get(device, "action").is_some_and(is_off);
     match own {
         Some(own) => own.to_owned(),
@@ -319,10 +324,11 @@ pub(super) fn stays_off(device: &FenceDevice, traits: &AgentTraits) -> bool {
     reboot.is_some_and(is_off) || !has_on
 }
 
-/// Returns what an agent reads on its input.
+/// Returns the parameters to write to the agent's standard input.
 ///
 /// # Errors
-/// A value has a line break: it could not be told from the next parameter.
+/// Returns an error if a value contains a line break, which the agent would read as the start of
+/// another parameter.
 pub fn agent_parameters(
     device: &FenceDevice,
     traits: &AgentTraits,
@@ -342,7 +348,7 @@ pub fn agent_parameters(
                 .get(name)
                 .is_some_and(|value| !matches!(value.as_str(), "" | "dynamic"))
         };
-        // agents know the same parameter by both names, and obey the one that they read last
+        // Agents treat `port` and `plug` as aliases and use the last one that they read.
         let is_same = |name: &str, argument: &str| {
             name == argument || [name, argument].iter().all(|one| HOST_ARGUMENTS.contains(one))
         };
@@ -361,7 +367,7 @@ pub fn agent_parameters(
             parameters.push(("nodename".to_owned(), target.to_owned()));
         }
     }
-    // of several the last one counts
+    // Append `action` last, because agents use the last value of a repeated parameter.
     parameters.push(("action".to_owned(), agent_action(device, traits, action)));
     model::fence_agent::input(&parameters).map_err(|why| format!("{}: {why}", device.id))?;
     Ok(parameters)
@@ -475,7 +481,7 @@ mod tests {
             given(&[("pcmk_host_argument", "vm"), ("pcmk_reboot_action", "off")], "reboot"),
             "vm=ser2 nodename=ser2 action=off"
         );
-        // this agent has both names for its outlet, like most
+        // Like most agents, this one accepts both `port` and `plug`.
         let traits = AgentTraits { host_argument: Some("port".to_owned()), ..traits };
         let given = |parameters: &[(&str, &str)]| {
             let list = agent_parameters(&device(parameters), &traits, "off", Some("ser2")).unwrap();

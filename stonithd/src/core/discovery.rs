@@ -1,7 +1,7 @@
-//! Answers a coordinator's question which devices this node can use on a target.
+//! Responds to a coordinator's query for the devices with which this node can fence a target.
 //!
-//! Some agents must be asked with `list` or `status`. The devices that are known already are offered at once, and
-//! further responses follow.
+//! Some devices must first be checked with `list` or `status`. Devices that are already known to
+//! work are offered immediately, and updated responses follow.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,17 +16,17 @@ use super::offers::{Offer, Offers};
 use super::outbox::Outbox;
 use super::request::{Action, FencingId};
 
-/// If a target is missing in a list that is older than this, the agent is asked again.
+/// The age after which `list` is run again if its cached output lacks the target.
 const LIST_MAX_AGE_MS: u64 = 60_000;
 
-/// The open questions, and the targets that agents have listed.
+/// The pending queries and the cached output of `list`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Discovery {
     questions: Vec<Question>,
     lists: BTreeMap<String, TargetList>,
 }
 
-/// A question that has not been answered completely.
+/// A query whose final response has not been sent yet.
 #[derive(Clone, Debug)]
 struct Question {
     fencing: FencingId,
@@ -41,15 +41,15 @@ struct Question {
 /// The results of one device's `list`.
 #[derive(Clone, Debug, Default)]
 struct TargetList {
-    /// The digest of the device's parameters. The list is void when they change.
+    /// The digest of the device's parameters. The cached list is discarded when it changes.
     digest: String,
     success: Option<(Monotonic, BTreeSet<String>)>,
-    /// A failure after the last success.
+    /// The time and error of the last `list`, if it failed.
     failure: Option<(Monotonic, String)>,
 }
 
 impl Discovery {
-    /// Takes a question. A repeated question replaces the earlier one, because its response was lost.
+    /// Registers a query. A repeated query replaces the earlier one, because the response was lost.
     pub(super) fn ask(
         &mut self,
         context: &Context,
@@ -67,18 +67,20 @@ impl Discovery {
             statuses,
             last_response: None,
         });
-        // The agent may have been installed since. The next question profits from the result.
+        // Retry agents whose metadata failed, in case they have been installed since. The result
+        // benefits the next query.
         for agent in context.catalog.failed_agents() {
             out.push(Effect::Describe { agent: agent.clone() });
         }
     }
 
-    /// Drops the questions of coordinators that are gone.
+    /// Drops the queries of coordinators that have left the cluster.
     pub(super) fn retain_coordinators(&mut self, is_present: impl Fn(NodeId) -> bool) {
         self.questions.retain(|question| is_present(question.fencing.by));
     }
 
-    /// Drops outdated lists, and asks agents for their lists before a fencing needs them.
+    /// Drops stale lists and runs `list` in advance, so that a fencing does not have to wait for
+    /// it.
     pub(super) fn prefetch_lists(&mut self, context: &Context, jobs: &mut Jobs) {
         let digest = |id: &str| context.catalog.device(id).map(device::digest);
         self.lists.retain(|id, list| digest(id).is_some_and(|digest| digest == list.digest));
@@ -91,7 +93,7 @@ impl Discovery {
         }
     }
 
-    /// Takes the result of `list` or `status`. After a failed `list` the previous list still counts.
+    /// Stores the result of `list` or `status`. If `list` failed, the previous list remains valid.
     pub(super) fn take_result(&mut self, context: &Context, result: CheckResult) {
         let CheckResult { device, check, output } = result;
         match check {
@@ -178,8 +180,10 @@ impl Question {
         offers
     }
 
-    /// Returns the stored result of `list` if it is good enough for this question. An earlier failure is good
-    /// enough while `status` may still succeed, because a `list` that hangs would delay each fencing.
+    /// Returns the cached result of `list` if it is recent enough for this query.
+    ///
+    /// An old failure is reused while `status` may still succeed, because a hanging `list` would
+    /// otherwise delay every fencing.
     fn usable_list<'a>(
         &self,
         context: &Context,

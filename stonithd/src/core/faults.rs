@@ -1,11 +1,11 @@
-//! Parameters of a fence device that have no meaning: the fencer passes them over, and does something else
-//! than the administrator wanted.
+//! Validates the parameters of a fence device. The fencer ignores invalid values, so it would not
+//! behave as the administrator intended.
 
 use std::collections::BTreeMap;
 
 use super::device::{is_off, map_entries, pair, span};
 
-/// Returns what is wrong with the parameters of a device, a sentence for each.
+/// Returns an error message for each invalid parameter of a device.
 pub fn faults(parameters: &BTreeMap<String, String>) -> Vec<String> {
     let given = parameters.iter().filter(|(_, value)| !value.is_empty());
     let fault = |(name, value): (&String, &String)| {
@@ -15,7 +15,7 @@ pub fn faults(parameters: &BTreeMap<String, String>) -> Vec<String> {
     given.filter_map(fault).collect()
 }
 
-/// Returns what a parameter must be, if it is not so.
+/// Returns a description of the expected format if `value` is invalid for the parameter `name`.
 fn wanted(name: &str, value: &str) -> Option<&'static str> {
     if name == "action" {
         let is_known = is_off(value) || value == "reboot";
@@ -42,8 +42,8 @@ fn wanted(name: &str, value: &str) -> Option<&'static str> {
     (!is_good).then_some(wanted)
 }
 
-/// Tells whether each entry of a map has a name and a good value. A comma does not separate entries: a node
-/// can have several plugs.
+/// Returns `true` if every entry of a map has a name and a valid value. Commas do not separate
+/// entries, because a node can have several plugs.
 fn is_map(text: &str, is_good: impl Fn(&str) -> bool) -> bool {
     let swallows = |value: &str| value.split(',').skip(1).any(|more| more.contains([':', '=']));
     map_entries(text)

@@ -1,4 +1,4 @@
-//! The fencer of one node: routes each event to the duty that owns it.
+//! The fencer of one node, which routes each event to the responsible component.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -30,21 +30,22 @@ mod requests;
 #[derive(Clone, Debug)]
 pub struct Fencer {
     context: Context,
-    /// The fencings that this node coordinates. Each has a record that has not ended.
+    /// The fencings that this node coordinates. Each has an unfinished record in the history.
     fencings: BTreeMap<FencingId, Fencing>,
     discovery: Discovery,
     jobs: Jobs,
     handovers: Handovers,
     clients: Clients,
     recent_returns: RecentReturns,
-    /// The number of the last record of this node. Each incarnation of the node daemon starts higher.
+    /// The number of the last record that this node created. It starts at a higher value after each
+    /// restart of the node daemon.
     last_number: u64,
     /// The nodes that were being fenced at the last [`Effect::TargetsChanged`].
     reported_targets: BTreeSet<NodeId>,
 }
 
 impl Fencer {
-    /// Creates a fencer that knows nothing. `seed` is a random number.
+    /// Creates a fencer with no configuration or history. `seed` must be random.
     pub fn new(me: NodeId, incarnation: Incarnation, seed: u64) -> Self {
         Self {
             context: Context {
@@ -66,14 +67,14 @@ impl Fencer {
         }
     }
 
-    /// Sets the silence after which the members declare a node lost.
+    /// Sets the token timeout, after which members declare a silent node lost.
     #[must_use]
     pub fn with_token(mut self, token_ms: u64) -> Self {
         self.context.cluster.set_token(token_ms);
         self
     }
 
-    /// Advances by one event and appends what the caller must now do to `out`.
+    /// Handles one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Now, event: Event, out: &mut Vec<Effect>) {
         let out = &mut Outbox::new(self.me(), out);
         self.context.now = now;
@@ -125,8 +126,8 @@ impl Fencer {
         }
     }
 
-    /// Advances all duties until nothing changes. Fencings go first, so that they can withdraw a call before its
-    /// agent starts.
+    /// Advances all components until nothing changes. Fencings are advanced first, so that they can
+    /// withdraw a call before its agent starts.
     fn advance(&mut self, out: &mut Outbox<'_>) {
         loop {
             let mut has_changed = self.adopt_orphan(out);
@@ -150,8 +151,8 @@ impl Fencer {
         }
     }
 
-    /// Returns the fencings since the members have been running, the oldest first. The `on` steps of a reboot appear
-    /// only if they failed.
+    /// Returns the unarchived fencings, oldest first. The `on` steps of a reboot appear only if
+    /// they failed.
     pub fn records(&self) -> Vec<&Record> {
         displayed(self.context.history.all())
     }
@@ -165,25 +166,25 @@ impl Fencer {
         displayed(archived.chain(history.all()))
     }
 
-    /// Returns all ended fencings, for the caller to store.
+    /// Returns all finished fencings, for the caller to persist.
     pub fn archive(&self) -> Archive {
         let mut archive = self.context.history.archive().clone();
         archive.extend(self.context.history.all().cloned());
         archive
     }
 
-    /// Returns a number that grows when [`Self::archive`] may have changed.
+    /// Returns a counter that increases whenever the result of [`Self::archive`] may have changed.
     pub fn archive_revision(&self) -> u64 {
         self.context.history.revision()
     }
 
-    /// Takes the archive that an earlier node daemon has stored.
+    /// Merges an archive that was loaded from disk or received from another member.
     pub fn recall(&mut self, archive: Archive) {
         self.context.history.merge_archive(archive);
     }
 
-    /// Returns the targets that any member is fencing. An agent may switch them off at any moment, whatever boot they
-    /// are in by then, so they must get no resources.
+    /// Returns the nodes that any member is fencing. They must not be given resources, because an
+    /// agent may power them off at any moment, even after a reboot.
     pub fn targets(&self) -> impl Iterator<Item = &Target> {
         let fencings = self.context.in_progress().filter(|record| record.is_fencing());
         fencings.map(|record| &record.request.target)
@@ -194,7 +195,7 @@ impl Fencer {
         self.context.catalog.devices()
     }
 
-    /// Returns the timeout of a device that has none of its own.
+    /// Returns the default timeout of a device (`stonith-timeout`).
     pub fn timeout_ms(&self) -> u64 {
         self.context.catalog.timeout_ms()
     }
@@ -204,13 +205,14 @@ impl Fencer {
         self.context.self_fencing.is_guarded(self.me())
     }
 
-    /// Returns the watchdogs that members have announced in the current incarnations of their node daemons.
+    /// Returns the watchdogs that members have announced since their node daemons last started.
     pub fn guards(&self) -> Vec<Guard> {
         let members = self.context.cluster.view().members.keys();
         members.filter_map(|node| self.context.self_fencing.guard(*node)).collect()
     }
 
-    /// Returns the nodes that run, or ran when they were lost, and would obey no shared disk.
+    /// Returns the nodes that would ignore a message on an sbd disk. This includes lost nodes that
+    /// were running without sbd.
     pub fn unguarded(&self) -> Vec<String> {
         self.context
             .self_fencing
@@ -266,7 +268,7 @@ impl Fencer {
         self.jobs.withdraw(context, |call| !cluster.is_present(call.fencing.by), out);
         self.discovery.retain_coordinators(|node| cluster.is_present(node));
         if !cluster.view().quorate {
-            // A fencing that began without quorum is wanted without it: see `no-quorum-policy`.
+            // A fencing that began without quorum continues, because `no-quorum-policy` allowed it.
             let needs_quorum = |request: &Request| {
                 request.by_cluster && (former.quorate || !request.action.ends_boot())
             };
@@ -275,7 +277,8 @@ impl Fencer {
         let has_lost_member =
             former.members.keys().any(|node| !self.context.cluster.is_present(*node));
         if has_lost_member && !self.context.cluster.has_majority() {
-            // Each node of a pair has quorum alone, and the other one may be fencing this one.
+            // In a two-node cluster each node keeps quorum alone, so the other node may be fencing
+            // this one.
             let is_unfencing =
                 |request: &Request| request.by_cluster && !request.action.ends_boot();
             self.cancel_where(|fencing| is_unfencing(fencing.request()), Cancellation::NoQuorum);
@@ -327,7 +330,7 @@ impl Fencer {
                 }
             }
             Message::Guards(guards) => {
-                // The announcements of this node's earlier incarnations are void.
+                // Ignore announcements about this node, because they may predate its restart.
                 let me = self.me();
                 for guard in guards.into_iter().filter(|guard| guard.node != me) {
                     if guard.node == from {
@@ -342,7 +345,8 @@ impl Fencer {
         }
     }
 
-    /// Repeats everything for a member whose connection is new: the old one may have lost messages.
+    /// Resends all state to a member that has reconnected, because the old connection may have lost
+    /// messages.
     fn synchronize(&mut self, node: NodeId, out: &mut Outbox<'_>) {
         self.context.cluster.connected(node);
         let records: Vec<Record> = self.context.history.all().cloned().collect();
@@ -369,7 +373,6 @@ impl Fencer {
         }
     }
 
-    /// Returns the current view, for tests.
     #[cfg(test)]
     pub(super) fn view(&self) -> &View {
         self.context.cluster.view()

@@ -1,15 +1,16 @@
-//! One fencing that this node coordinates.
+//! The state machine of one fencing that this node coordinates.
 //!
 //! ```text
 //! Held -> Selecting -> Acting -> Verifying -> done
 //!            ^          |  ^        |
-//!            |          v  |        |  the target still answers
+//!            |          v  |        |  the target still responds
 //!            |        Settling      v
 //!            +----------------- Restoring
 //! ```
 //!
-//! A fencing ends only when its agents have ended, or their members are lost or overdue. Until then its target gets
-//! no resources, so an agent that strikes late hits nothing that is in use.
+//! A fencing ends only when its agents have exited, or when the members that run them are lost or
+//! time out. Until then the target gets no resources, so a late agent cannot power off a node that
+//! is in use.
 
 use model::{BootId, Monotonic, NodeId, Safeguard};
 
@@ -31,10 +32,12 @@ mod offer_table;
 mod selection;
 mod sequence;
 
-/// The members agree on a view without a silent node within two tokens and this time.
+/// The time, in addition to two token timeouts, within which the members agree on a membership view
+/// without a silent node.
 const AGREEMENT_MS: u64 = 5_000;
 
-/// A new boot that is still a member two tokens and this time after an agent's end was not hit by that agent.
+/// The time, in addition to two token timeouts, for which a rebooted target must stay a member
+/// after an agent exits. This shows that the agent did not hit the new boot.
 const SETTLE_MS: u64 = 1_000;
 
 /// The state machine of one fencing.
@@ -48,9 +51,9 @@ pub(super) struct Fencing {
     selection: Selection,
     evidence: Evidence,
     cancellation: Option<Cancellation>,
-    /// The number of calls so far.
+    /// The number of device calls made so far.
     calls: u64,
-    /// The delay of the request counts once: until the first agent has run.
+    /// `true` once an agent may have run. The request's delay only applies before that.
     has_run_agent: bool,
     /// The power supplies that this fencing has switched off and not on again, in any level.
     interrupted: Vec<String>,
@@ -58,9 +61,10 @@ pub(super) struct Fencing {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Role {
-    /// Carries out a request.
+    /// Performs a fencing request.
     Request,
-    /// Waits for an agent whose coordinator was lost. `is_whole_level` is `true` if the agent's level needs no other device.
+    /// Waits for an agent whose coordinator was lost. `is_whole_level` is `true` if the agent's
+    /// topology level needs no other device.
     Adoption { is_whole_level: bool },
     /// Switches the devices of a reboot on again. The target already counts as off.
     PowerOn,
@@ -74,9 +78,11 @@ enum Phase {
     Selecting,
     /// Runs the steps of a level.
     Acting { level: Sequence, call: Option<OpenCall> },
-    /// The target joined in a new boot while an agent was running. Waits to see whether the agent hit that boot.
+    /// The target rebooted and rejoined while an agent was running. Waits to see whether the agent
+    /// takes it down again.
     Settling { level: Sequence, boot: BootId, until: Monotonic },
-    /// All devices of a level have reported success. A target that is a member must now go silent.
+    /// All devices of a level have reported success. Waits for the target to drop out of the
+    /// membership.
     Verifying { level: Sequence, deadline: Monotonic },
     /// Switches devices on again. A step that fails is skipped.
     Restoring { steps: Sequence, call: Option<OpenCall> },
@@ -89,12 +95,12 @@ enum Transition {
     End(Ending),
 }
 
-/// A reason to end a fencing as soon as no agent acts.
+/// A reason to end a fencing as soon as none of its agents is running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cancellation {
     /// The cluster's current plan does not contain this fencing.
     Unwanted,
-    /// The coordinator has lost its quorum, so the target may be a member of the other side.
+    /// The coordinator has lost quorum, so the target may be a member of the quorate partition.
     NoQuorum,
     /// This is an unfencing, and its target is being fenced.
     TargetFenced,
@@ -102,19 +108,19 @@ pub(super) enum Cancellation {
     Proven(FencingId),
 }
 
-/// The devices that have acted, for the record.
+/// The evidence from devices that is stored in the fencing record.
 #[derive(Clone, Debug, Default)]
 struct Evidence {
     devices: Vec<String>,
     proof: Vec<String>,
     delegate: Option<NodeId>,
-    /// Devices that reported success while the target kept answering.
+    /// The devices that reported success while the target kept responding.
     disproved: Vec<String>,
     /// The digest of the parameters with which each device was used.
     digests: Vec<(String, String)>,
 }
 
-/// The end of a fencing.
+/// The outcome of a fencing.
 pub(super) struct Ending {
     state: State,
     /// The devices that must be switched on to complete a reboot.
@@ -128,7 +134,7 @@ impl Ending {
 }
 
 impl Fencing {
-    /// Starts the fencing of a new record.
+    /// Creates the state machine for a new record.
     pub(super) fn new(context: &Context, record: &Record) -> Self {
         Self {
             id: record.id,
@@ -168,8 +174,10 @@ impl Fencing {
         Self { role, phase, ..Self::new(context, record) }
     }
 
-    /// Starts the `on` steps that are left of a reboot, for the devices of a new record. With a record of their own
-    /// all members know of them: a later fencing stops them first, and another member can take them over.
+    /// Starts the remaining `on` steps of a reboot, for the devices in `record`.
+    ///
+    /// These steps have their own record so that all members know about them. A later fencing can
+    /// then cancel them, and another member can take them over.
     pub(super) fn power_on(context: &Context, record: &Record) -> Self {
         let steps = Sequence::power_on(record.devices.clone());
         let mut fencing = Self::new(context, record);
@@ -193,7 +201,8 @@ impl Fencing {
         }
     }
 
-    /// Makes this an operator's fencing: it proceeds whatever the cluster's next plan says.
+    /// Marks this fencing as requested by an operator, so that it proceeds regardless of the
+    /// cluster's next plan.
     pub(super) fn claim_for_operator(&mut self, now: Monotonic) {
         self.request.by_cluster = false;
         self.cancellation
@@ -201,7 +210,8 @@ impl Fencing {
         self.release(now);
     }
 
-    /// Ends the fencing as soon as no agent acts. A proof replaces any other reason.
+    /// Ends the fencing as soon as no agent is running. `Cancellation::Proven` replaces any earlier
+    /// reason.
     pub(super) fn cancel(&mut self, why: Cancellation) {
         if self.cancellation.is_none() || matches!(why, Cancellation::Proven(_)) {
             self.cancellation = Some(why);
@@ -231,28 +241,28 @@ impl Fencing {
         self.offers.insert(from, offers);
     }
 
-    /// Notes that a member has started the agent of a call.
+    /// Records that a member has started the agent for a call.
     pub(super) fn call_began(&mut self, now: Monotonic, from: NodeId, step: u64, timeout_ms: u64) {
         if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
             call.began(now, timeout_ms);
         }
     }
 
-    /// Tells a member that is about to start an attempt whether its call still holds.
+    /// Handles `Message::Ready` by resending the call, or its withdrawal if it is no longer needed.
     pub(super) fn call_is_ready(&mut self, from: NodeId, step: u64, out: &mut Outbox<'_>) {
         if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
             call.send(out);
         }
     }
 
-    /// Notes the result of a call.
+    /// Records the result of a call.
     pub(super) fn call_ran(&mut self, from: NodeId, step: u64, result: Result<String, String>) {
         if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
             call.ran(result);
         }
     }
 
-    /// Repeats the messages to a member whose connection is new.
+    /// Resends pending messages to a member that has reconnected.
     pub(super) fn repeat(&mut self, node: NodeId, out: &mut Outbox<'_>) {
         self.offers.ask_again(node, (self.id, &self.request), out);
         if let Some(call) = self.open_call().filter(|call| call.member() == node) {
@@ -343,7 +353,7 @@ impl Fencing {
             }
         }
         if self.has_rival(context) {
-            // If the rival fails, this fencing starts from the first level.
+            // If the competing fencing fails, this one restarts from the first level.
             self.selection = Selection::default();
             return Transition::Wait(Phase::Selecting);
         }
@@ -388,7 +398,8 @@ impl Fencing {
         Ending::with(State::Failed([why].into_iter().chain(remark).collect::<Vec<_>>().join("; ")))
     }
 
-    /// Calls the next member for the current step, or leaves a level that is complete, failed or needless.
+    /// Sends the current step to the next member, or leaves the level if it is complete, has failed
+    /// or is no longer needed.
     fn start_step(
         &mut self,
         context: &Context,
@@ -409,13 +420,15 @@ impl Fencing {
         }
     }
 
-    /// Gives up a level that has not failed. If the reason goes away, the fencing starts from the first level.
+    /// Abandons a level that has not failed. If the fencing continues later, it restarts from the
+    /// first level.
     fn abandon(&mut self, context: &Context) -> Phase {
         self.selection = Selection::default();
         self.restoring(context)
     }
 
-    /// Returns the phase that restores the power. A target that is to stay off gets it back only if it is running.
+    /// Returns the phase that restores power. For an `off` request, power is restored only if the
+    /// target is still running.
     fn restoring(&self, context: &Context) -> Phase {
         let Request { target, action, .. } = &self.request;
         let gets_power = *action == Action::Reboot || context.cluster.is_member(target);
@@ -457,8 +470,8 @@ impl Fencing {
         })
     }
 
-    /// Ends the fencing when the target is silent. A target that keeps answering shows that the devices acted on
-    /// another host, and the level has failed.
+    /// Ends the fencing once the target has left the membership. If the target keeps responding,
+    /// the devices acted on another host and the level fails.
     fn verify(
         &mut self,
         context: &Context,
@@ -474,11 +487,13 @@ impl Fencing {
         let mut must_wait = still_answers;
         if let Role::Adoption { is_whole_level } = self.role {
             let catalog = &context.catalog;
-            // The result may be old, and a device that cuts off storage may have been switched on since.
+            // An adopted result may be stale, and the target's storage may have been unfenced
+            // since.
             if !is_whole_level || silencing().any(|step| catalog.unfences(&step.device)) {
                 return Transition::Continue(Phase::Selecting);
             }
-            // A node daemon that has just restarted knows neither the members nor the agent's metadata.
+            // Wait if the node daemon has just restarted and has neither the membership nor the
+            // agent's metadata yet.
             let mut devices = silencing().filter_map(|step| catalog.device(&step.device));
             must_wait |=
                 !cluster.view().quorate || devices.any(|one| catalog.traits(&one.agent).is_none());
@@ -496,7 +511,7 @@ impl Fencing {
             std::mem::take(&mut self.evidence.proof).join(", "),
             target.name
         );
-        // If the next device succeeds, the record does not show this failure.
+        // Log this failure now, because the record will not show it if the next device succeeds.
         out.push(Effect::Warn(why.clone()));
         self.selection.note_failure(why);
         self.evidence.devices.clear();
@@ -550,7 +565,7 @@ impl Fencing {
         steps.finish_step(now);
     }
 
-    /// Calls the best member for the current step. Returns `None` if no member is left.
+    /// Sends the current step to the best remaining member. Returns `None` if no member is left.
     fn call_member(
         &mut self,
         context: &Context,
@@ -567,7 +582,7 @@ impl Fencing {
             device: step.device.clone(),
             action: step.action,
             target: self.request.target.name.clone(),
-            // Each device adds its own delay, unless the request wants no delay at all.
+            // Each device adds its own delay, unless the request disables all delays.
             delay_ms: self.request.delay_ms.map(|ms| if self.has_run_agent { 0 } else { ms }),
             timeout_ms: self.request.timeout_ms,
             confirms_attempts: true,
@@ -618,7 +633,8 @@ impl Fencing {
             || (level.done().next().is_none() && self.has_rival(context))
     }
 
-    /// Ends the fencing if it is needless. No agent acts for it at this point.
+    /// Ends the fencing if it is no longer needed. Must only be called while none of its agents is
+    /// running.
     fn end_early(&mut self, context: &Context) -> Option<Transition> {
         Some(Ending::with(match self.early_result(context, None)? {
             Ok((proof, devices)) => {
@@ -629,8 +645,11 @@ impl Fencing {
         }))
     }
 
-    /// Returns the result of a fencing that needs no further agent: a proof with its devices, or the reason why the
-    /// target is left alone. This is checked before every attempt.
+    /// Returns the result if the fencing needs no further agent. This is checked before every
+    /// attempt.
+    ///
+    /// `Ok` holds the evidence that the target is off and the devices that acted. `Err` holds the
+    /// reason why the fencing is abandoned.
     fn early_result(
         &self,
         context: &Context,
@@ -646,7 +665,8 @@ impl Fencing {
         {
             return Some(Ok((record.proof.clone(), record.devices.clone())));
         }
-        // A target that has lost a part of its storage or power for good cannot be left like that.
+        // Once a device has irreversibly cut part of the target's storage or power, the fencing
+        // must be completed.
         let is_irreversible = |step: &Step| step.effect == StepEffect::CutsPower;
         let is_committed = action.ends_boot()
             && (self.evidence.devices.iter().any(|device| context.catalog.unfences(device))
@@ -678,8 +698,10 @@ impl Fencing {
         Some(Err(why.to_owned()))
     }
 
-    /// Returns `true` if another fencing of the same target goes first: one whose device acts, then the one with the
-    /// lower id. Members that did not hear each other may both have begun one.
+    /// Returns `true` if another fencing of the same target takes precedence. A fencing with an
+    /// active device wins, and otherwise the lower ID wins.
+    ///
+    /// Members that could not reach each other may each have started a fencing.
     fn has_rival(&self, context: &Context) -> bool {
         let rank = |record: &Record| (record.devices.is_empty(), record.id);
         let Some(own) = context.history.get(self.id).filter(|own| own.is_fencing()) else {

@@ -10,7 +10,7 @@ use super::interface::Message;
 use super::outbox::Outbox;
 use super::request::Request;
 
-/// If a member does not acknowledge a request within this time, the next member is asked.
+/// The time to wait for an acknowledgement before the request is sent to the next member.
 const ACKNOWLEDGE_TIMEOUT_MS: u64 = 5_000;
 
 /// Requests to fence this node that another member has not acknowledged yet.
@@ -20,7 +20,7 @@ pub(super) struct Handovers(Vec<Handover>);
 #[derive(Clone, Debug)]
 struct Handover {
     request: Request,
-    /// The member that was asked last, and the deadline of its acknowledgement.
+    /// The member that last received the request, and the deadline for its acknowledgement.
     current: Option<(NodeId, Monotonic)>,
     asked: BTreeSet<NodeId>,
 }
@@ -32,7 +32,8 @@ impl Handovers {
         }
     }
 
-    /// Asks the next member where the last one is lost or late. Returns the requests for which no member is left.
+    /// Sends each request to the next member if the previous one is lost or has timed out. Returns
+    /// the requests for which no member is left.
     pub(super) fn advance(&mut self, context: &Context, out: &mut Outbox<'_>) -> Vec<Request> {
         let Context { now, cluster, .. } = context;
         let is_exhausted = |handover: &mut Handover| {
@@ -60,7 +61,7 @@ impl Handovers {
         self.0.len() < before
     }
 
-    /// Repeats the requests to a member whose connection is new.
+    /// Resends the pending requests to a member that has reconnected.
     pub(super) fn repeat(&self, node: NodeId, out: &mut Outbox<'_>) {
         for handover in self.0.iter().filter(|one| one.current.is_some_and(|(to, _)| to == node)) {
             out.send(node, Message::TakeOver(handover.request.clone()));

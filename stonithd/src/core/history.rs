@@ -1,4 +1,7 @@
-//! The history of fencings, which all members have: who asked, why, what acted, what it said.
+//! The fencing history, which is replicated to all members.
+//!
+//! A successful `off` or `reboot` is a *proof* that its target is down. A proof is *refuted* if it
+//! turns out to be wrong, and *lifted* if it was correct but no longer applies.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,81 +11,83 @@ use serde::{Deserialize, Serialize};
 use super::archive::Archive;
 use super::request::{FencingId, Request, Target};
 
-/// Fencings that are remembered after their end.
+/// The maximum number of records to keep.
 pub(super) const RECORDS_MAX: usize = 500;
 
-/// How often each boot got resources again after it was confirmed off, as the log has it.
+/// The number of times that each boot of a node was given resources again after a fencing,
+/// according to the replicated log.
 ///
-/// A node that was away may not know that a proof was lifted, and can pass it on to a restarted node daemon. The count
-/// shows that such a proof is outdated.
+/// A node that was absent may pass an obsolete fencing confirmation to a restarted node daemon.
+/// This count reveals that the confirmation is stale.
 pub type Readmissions = BTreeMap<(NodeId, BootId), u32>;
 
-/// How a fencing stands.
+/// The state of a fencing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "state", content = "why", rename_all = "kebab-case")]
 pub enum State {
-    /// The members are asked for devices, or a device is at work.
+    /// The coordinator is selecting a device, or a device is running.
     Pending,
-    /// It waits for an operator.
+    /// The fencing is waiting for an operator. Contains the reason.
     Held(String),
-    /// It is confirmed.
+    /// The fencing succeeded.
     Done,
-    /// It came to nothing.
+    /// The fencing failed. Contains the reason.
     Failed(String),
 }
 
-/// A fencing.
+/// The record of one fencing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
-    /// Its number.
     pub id: FencingId,
-    /// What was asked.
     pub request: Request,
-    /// The name of the node that coordinates it.
+    /// The name of the coordinating node.
     pub origin: String,
-    /// The name of the node that used the device.
+    /// The name of the node that ran the fence agent.
     pub delegate: Option<String>,
-    /// The devices that acted.
+    /// The devices that were used.
     pub devices: Vec<String>,
-    /// What confirms it: the device with its words, or an operator.
+    /// The evidence of success, such as the agent's output or an operator's confirmation.
     pub proof: String,
-    /// Whether the target was a member when it began.
+    /// `true` if the target was a member when the fencing began.
     pub was_member: bool,
-    /// When it was asked for.
+    /// The time of the request.
     pub began: WallTime,
-    /// When it ended.
+    /// The time at which the fencing succeeded or failed.
     pub ended: Option<WallTime>,
-    /// Whether the target was met again in the same boot: whoever confirmed the fencing was wrong.
+    /// `true` if the target reappeared without having rebooted, which proves that the confirmation
+    /// was wrong.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refuted: bool,
-    /// The fencing only cut off storage or network, and the target has returned or was unfenced since.
+    /// `true` if the fencing no longer isolates its target, for example because a target that was
+    /// only cut off from storage has rejoined or was unfenced.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lifted: bool,
-    /// The target had stopped all its resources, so its return in the same boot is harmless.
+    /// `true` if the target had stopped all its resources, so that its return without a reboot is
+    /// harmless.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_stopped: bool,
-    /// The number of [`Readmissions`] of the target when this began.
+    /// The target's count in [`Readmissions`] when this fencing began.
     #[serde(default, skip_serializing_if = "model::is_default")]
     pub readmissions: u32,
-    /// Set if this record switches the devices of an earlier reboot on again.
+    /// The ID of the reboot that this record completes by switching its devices on again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub completes: Option<FencingId>,
     /// Power supplies that this fencing may have left off. They are switched on when the target is a member.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub interrupted: Vec<String>,
-    /// Devices that reported success while the target went on answering.
+    /// The devices that reported success while the target kept responding.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disproved: Vec<String>,
-    /// The digests of the parameters with which devices were used: it says nothing of them after a change.
+    /// The digest of each used device's parameters. After the parameters change, this record no
+    /// longer affects whether the device is trusted.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub parameters: BTreeMap<String, String>,
-    /// How it stands.
     #[serde(flatten)]
     pub state: State,
 }
 
 impl Record {
-    /// Tells whether it has come to an end.
+    /// Returns `true` if the fencing has succeeded or failed.
     pub fn has_ended(&self) -> bool {
         match self.state {
             State::Pending | State::Held(_) => false,
@@ -90,7 +95,7 @@ impl Record {
         }
     }
 
-    /// Tells whether it proves that what ran on its target does not run any more.
+    /// Returns `true` if this record proves that the target's resources are no longer running.
     pub fn proves_off(&self) -> bool {
         self.state == State::Done
             && self.request.action.ends_boot()
@@ -98,12 +103,13 @@ impl Record {
             && !self.lifted
     }
 
-    /// Returns `true` if the record switches its target off and neither has ended nor waits for an operator.
+    /// Returns `true` for an `off` or `reboot` that is in progress and not held.
     pub fn is_fencing(&self) -> bool {
         self.state == State::Pending && self.request.action.ends_boot()
     }
 
-    /// Returns the warning about a wrong confirmation. It lasts until an operator deletes the record.
+    /// Returns a warning if the confirmation proved wrong. The warning persists until an operator
+    /// deletes the record.
     pub fn alarm(&self) -> Option<String> {
         (self.refuted && !self.was_stopped).then(|| {
             format!(
@@ -115,33 +121,35 @@ impl Record {
         })
     }
 
-    /// Says why it proves nothing, if its target was met again in the same boot.
+    /// Returns the message for a fencing whose target reappeared without having rebooted.
     pub fn why_refuted(&self) -> String {
         let (name, proof) = (&self.request.target.name, &self.proof);
         format!("{name} was never off, though it was confirmed off ({proof})")
     }
 }
 
-/// The records of all members.
+/// The fencing records of all members.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
     records: BTreeMap<FencingId, Known>,
-    /// The records that have not ended. Each event reads them, so they have an index.
+    /// An index of the unfinished records, which are read on every event.
     open: BTreeSet<FencingId>,
-    /// The records that have ended with a power supply off. Each event reads them, too.
+    /// An index of the finished records that left a power supply off.
     interrupted: BTreeSet<FencingId>,
     readmissions: Readmissions,
-    /// The proofs that were lifted only because their targets have returned. These are still without their storage.
+    /// The fencings that no longer count only because their targets have rejoined. Those targets
+    /// are still cut off from storage.
     returned: BTreeSet<FencingId>,
     archive: Archive,
-    /// Counts the changes of the archive and of ended records.
+    /// A counter of changes to the archive and to finished records.
     revision: u64,
 }
 
 #[derive(Clone, Debug)]
 struct Known {
     record: Record,
-    /// The coordinator itself says so. Others can only suppose that it has given up.
+    /// `true` if the record came from its coordinator. Other members can only presume that a
+    /// fencing has failed.
     first_hand: bool,
 }
 
@@ -173,12 +181,14 @@ impl History {
         self.open.iter().filter_map(|id| self.get(*id))
     }
 
-    /// Returns the records that have left a power supply off which nobody has tried to switch on since.
+    /// Returns the records that left a power supply off, if no attempt to switch it on has been
+    /// made since.
     pub(super) fn unrestored(&self) -> impl Iterator<Item = &Record> {
         self.interrupted.iter().filter_map(|id| self.get(*id))
     }
 
-    /// Returns how often a target got resources again after it was confirmed off.
+    /// Returns the number of times that a target was given resources again after it was confirmed
+    /// off.
     pub(super) fn readmissions(&self, target: &Target) -> u32 {
         target
             .node
@@ -188,7 +198,8 @@ impl History {
             .unwrap_or(0)
     }
 
-    /// Takes the counts from the log, and lifts the proofs that are older.
+    /// Updates the readmission counts from the replicated log, and invalidates the confirmations
+    /// that predate them.
     pub(super) fn set_readmissions(&mut self, readmissions: Readmissions) {
         if self.readmissions != readmissions {
             self.readmissions = readmissions;
@@ -198,7 +209,8 @@ impl History {
         }
     }
 
-    /// Returns `true` for a proof whose target has got resources again since.
+    /// Returns `true` if `record` confirms a fencing but its target has been given resources again
+    /// since.
     pub(super) fn is_outdated(&self, record: &Record) -> bool {
         record.proves_off() && record.readmissions < self.readmissions(&record.request.target)
     }
@@ -211,8 +223,10 @@ impl History {
         })
     }
 
-    /// Takes a record in; true if the fencing ended with it. What has ended does not begin again, but
-    /// a coordinator that was lost may be back and at work.
+    /// Inserts or updates a record. Returns `true` if this update ends the fencing.
+    ///
+    /// A finished fencing is not reopened, unless its failure was only presumed and its coordinator
+    /// reports otherwise.
     pub(super) fn take(&mut self, record: Record, first_hand: bool) -> bool {
         if let Some(known) = self.records.get_mut(&record.id) {
             self.revision += u64::from(record.refuted && !known.record.refuted);
@@ -253,7 +267,7 @@ impl History {
         ends
     }
 
-    /// Marks a proof as wrong, and returns it.
+    /// Marks a fencing confirmation as wrong and returns its record.
     pub(super) fn refute(&mut self, id: FencingId) -> Option<&Record> {
         let record = &mut self.records.get_mut(&id)?.record;
         record.refuted = true;
@@ -261,7 +275,7 @@ impl History {
         Some(record)
     }
 
-    /// Marks the selected proofs as lifted, and returns them.
+    /// Marks the selected fencing confirmations as no longer valid and returns their records.
     pub(super) fn lift(&mut self, is_selected: impl Fn(&Record) -> bool) -> Vec<Record> {
         let records = self.records.values_mut().map(|known| &mut known.record);
         let selected = records.filter(|record| record.proves_off() && is_selected(record));
@@ -273,7 +287,7 @@ impl History {
             .collect()
     }
 
-    /// Lifts the selected proofs because their targets have returned.
+    /// Invalidates the selected fencing confirmations because their targets have rejoined.
     pub(super) fn lift_for_return(&mut self, is_selected: impl Fn(&Record) -> bool) {
         let lifted = self.lift(is_selected);
         self.returned.extend(lifted.iter().map(|record| record.id));
@@ -285,13 +299,13 @@ impl History {
         records.filter(|record| record.readmissions >= self.readmissions(&record.request.target))
     }
 
-    /// Notes that a node is being unfenced.
+    /// Removes a node's fencings from `returned`, because the node is being unfenced.
     pub(super) fn forget_return(&mut self, name: &str) {
         let others = self.returned().filter(|record| !record.request.target.is_named(name));
         self.returned = others.map(|record| record.id).collect();
     }
 
-    /// Forgets those that ended, of one target or of all.
+    /// Deletes the finished fencings of `target`, or of all targets if it is `None`.
     pub(super) fn forget(&mut self, target: Option<&str>) {
         self.archive.delete(target, self.records.values().map(|known| &known.record));
         self.revision += 1;

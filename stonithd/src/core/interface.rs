@@ -14,75 +14,77 @@ use super::offers::Offers;
 use super::request::{Action, ClientId, FencingId, Request, Target};
 use super::self_fencing::Guard;
 
-/// What happened.
+/// An input to the fencer.
 #[derive(Clone, Debug)]
 pub enum Event {
-    /// The configuration that is committed.
+    /// A new configuration was committed.
     Config(Arc<Element>),
     /// The names of all nodes of the cluster.
     Nodes(BTreeMap<NodeId, NodeName>),
-    /// Another view was installed.
+    /// A new membership view was installed.
     View(View),
-    /// Fence a node; `client` is answered when that has ended.
+    /// A request to fence a node. `client` receives a response when the fencing ends.
     Fence { client: Option<ClientId>, request: Request },
-    /// The watchdog of this host will reset it without the others.
+    /// This host's watchdog will reset it if it loses the cluster.
     Guarded(Guard),
-    /// What the log has of all hosts that end without the others.
+    /// The watchdog self-fencing guarantees of all hosts, as stored in the replicated log.
     Promises(Vec<Guard>),
-    /// The counts that the log has now.
+    /// The current readmission counts from the replicated log.
     Readmissions(Readmissions),
-    /// The plan of the cluster has these nodes fenced, and no others.
+    /// The complete set of nodes that the cluster's current plan fences.
     Wanted(BTreeSet<NodeId>),
-    /// An operator says that a node is off.
+    /// An operator confirms that a node is off.
     Confirm { target: Target, client: String },
-    /// Forget fencings that ended, of one target or of all. The limit counts anew.
+    /// A request to delete the finished fencings of one target or of all targets. Deleted fencings
+    /// no longer count toward the fencing limit.
     Forget { target: Option<String> },
-    /// Another member's fencer says something.
+    /// A message from another member's fencer.
     Message { from: NodeId, message: Message },
-    /// A member is connected (again): what it was told before may be lost.
+    /// A member has connected or reconnected. Earlier messages to it may have been lost.
     Connected { node: NodeId },
-    /// These devices are active on this node: their last monitor went well.
+    /// The devices whose last monitor on this node succeeded.
     Active(Vec<String>),
-    /// What an agent says of itself, or why it says nothing.
+    /// An agent's metadata, or the error from fetching it.
     Described { agent: String, traits: Result<AgentTraits, String> },
-    /// An earlier incarnation of this node daemon started an agent; `AgentEnded` follows.
+    /// An agent from before the restart of this node daemon was found. `AgentEnded` follows.
     Inherited { run: u64, origin: CallOrigin, timeout_ms: u64 },
-    /// An agent has ended: what it printed, or why it failed.
+    /// An agent has exited. `result` holds its output or its error.
     AgentEnded { run: u64, result: Result<String, String> },
-    /// This node has stood still, so its view may be outdated. It switches no node off before this time.
+    /// This node was stalled, so its membership view may be stale. It must not fence any node
+    /// before `until`.
     Listen { until: Monotonic },
-    /// Like `Confirm`, for a target that had stopped all its resources and left in order. Its host may be on.
+    /// Like `Confirm`, but for a target that stopped all its resources and left cleanly. Its host
+    /// may still be running.
     ConfirmStopped { target: Target, client: String },
-    /// The token has changed to this many milliseconds.
+    /// The token timeout has changed. Contains the new value in milliseconds.
     Token(u64),
     /// Time passed.
     Tick,
 }
 
-/// Both clocks: the first for deadlines, the second for what people read.
+/// The current time on the monotonic clock and on the wall clock.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Now {
-    /// For deadlines.
+    /// The time used for deadlines.
     pub monotonic: Monotonic,
-    /// For the history.
+    /// The time used in the fencing history.
     pub wall: WallTime,
 }
 
 /// One run of a fence agent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgentCall {
-    /// The device, for its secrets.
+    /// The device ID, which is used to look up secrets.
     pub device: String,
-    /// The agent's name.
     pub agent: String,
-    /// What it must do; the agent may have another word for it.
+    /// The requested action. The name that is passed to the agent in `parameters` may differ.
     pub action: String,
-    /// `NAME=VALUE` lines, in this order.
+    /// The parameters, which are passed as `NAME=VALUE` lines in this order.
     pub parameters: Vec<(String, String)>,
     /// The parameters that the agent's metadata marks as secret.
     #[serde(default)]
     pub private: BTreeSet<String>,
-    /// Milliseconds until it is killed.
+    /// The time after which the agent is killed.
     pub timeout_ms: u64,
     /// Set if the agent acts on a target. If the node daemon restarts meanwhile, the I/O layer reports the run
     /// with [`Event::Inherited`].
@@ -98,78 +100,77 @@ pub struct CallOrigin {
     pub request: Option<Request>,
 }
 
-/// What must now be done, in order.
+/// An action that the caller must perform. Effects must be performed in order.
 #[allow(clippy::large_enum_variant, reason = "carried out at once, never kept")]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Tell another member's fencer.
+    /// Send a message to another member's fencer.
     Send { to: NodeId, message: Message },
-    /// Ask an agent for its metadata; answered by `Described`.
+    /// Fetch an agent's metadata and report it with `Event::Described`.
     Describe { agent: String },
-    /// Run an agent; answered by `AgentEnded`.
+    /// Run an agent and report its result with `Event::AgentEnded`.
     Run { run: u64, call: AgentCall },
-    /// End an agent that runs; `AgentEnded` follows.
+    /// Stop a running agent. `Event::AgentEnded` must still follow.
     Stop { run: u64 },
-    /// A fencing has ended, whoever coordinated it. All members hear of it.
+    /// A fencing has ended. Every member emits this effect, not only the coordinator.
     Ended(Record),
     /// The set of nodes that are being fenced has changed; see [`super::Fencer::targets`].
     TargetsChanged,
-    /// Answer a client.
+    /// Send a response to a client.
     Answer { client: ClientId, result: Result<String, String> },
-    /// Something an operator should read.
+    /// Log a warning.
     Warn(String),
 }
 
-/// From one member's fencer to another's. One of another version drops those that it does not know.
+/// A message between the fencers of two members. A fencer ignores variants that its version does
+/// not know.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Message {
-    /// Which of your devices can do this?
+    /// A query for the devices that can perform `action` on `target`.
     Ask { fencing: FencingId, target: String, action: Action },
-    /// These can, as far as is known.
+    /// The response to `Ask`, with the devices that are known so far.
     Offers { fencing: FencingId, offers: Offers },
-    /// Use this device.
+    /// A request to run a device.
     Run(Call),
-    /// The device acts from now on, for so long at most. Until then it waits its delay, or for its
-    /// turn.
+    /// The agent has started, after any delay or queueing, and will finish within `timeout_ms`.
     Began { fencing: FencingId, step: u64, timeout_ms: u64 },
-    /// An attempt is about to start after a wait. The coordinator repeats its call if it still wants it.
+    /// An attempt is about to start after a wait. The coordinator resends `Run` if the call is
+    /// still needed.
     Ready { fencing: FencingId, step: u64 },
-    /// Don't do it any more.
+    /// A request to cancel a call.
     Withdraw { fencing: FencingId, step: u64 },
-    /// What came of it.
+    /// The result of a call.
     Ran { fencing: FencingId, step: u64, result: Result<String, String> },
-    /// Coordinate this for me: I am the target.
+    /// A request to coordinate a fencing whose target is the sender.
     TakeOver(Request),
-    /// How fencings stand.
+    /// New or updated fencing records.
     Records(Vec<Record>),
-    /// What hosts promise that have a watchdog.
+    /// The self-fencing guarantees of hosts that have a watchdog.
     Guards(Vec<Guard>),
-    /// Forget those that ended, of one target or of all.
+    /// A request to delete the finished fencings of one target or of all targets.
     Forget { target: Option<String> },
-    /// The cluster wants a fencing of yours no more.
+    /// A notice to the coordinator that the cluster no longer needs this fencing.
     Needless { fencing: FencingId },
     /// The fencings from before a restart, for display.
     Archive(Archive),
 }
 
-/// One use of a device.
+/// A request to run one action on one device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Call {
-    /// For which fencing.
+    /// The fencing to which this call belongs.
     pub fencing: FencingId,
-    /// Which step of it.
+    /// The sequence number of this call within the fencing.
     pub step: u64,
-    /// The device.
     pub device: String,
-    /// What it must do.
     pub action: Action,
-    /// To whom.
+    /// The name of the node to act on.
     pub target: String,
-    /// Milliseconds that are added to the device's own delay; none = no delay at all.
+    /// The time added to the device's own delay. `None` disables all delays.
     pub delay_ms: Option<u64>,
-    /// How long the device may take, where its own parameters don't say.
+    /// The timeout to use if the device does not configure one.
     pub timeout_ms: u64,
-    /// The coordinator answers [`Message::Ready`]. Earlier versions do not.
+    /// `true` if the coordinator responds to [`Message::Ready`]. Older versions do not.
     #[serde(default)]
     pub confirms_attempts: bool,
 }

@@ -1,11 +1,12 @@
-//! The fence agents that wait or run on this node.
+//! The queue of fence agents that wait or run on this node.
 //!
-//! Every use of a device takes the same path, so each obeys the device's delay, `pcmk_action_limit`, timeout and
-//! retries. A job starts only when the metadata of its agent is known, because the metadata names the parameter
-//! that takes the target.
+//! Every use of a device goes through this queue, so each obeys the device's delay,
+//! `pcmk_action_limit`, timeout and retries. A job starts only when its agent's metadata is known,
+//! because the metadata names the parameter for the target.
 //!
-//! An attempt to switch a node off starts only in direct response to the coordinator's call. After any wait the
-//! coordinator is asked again: it may be lost, and then nobody would withdraw the call when the target returns.
+//! An attempt to switch a node off starts only in direct response to the coordinator's call. After
+//! any wait, the coordinator must confirm the call again. Otherwise, if the coordinator were lost,
+//! the call would not be withdrawn when the target returns.
 
 use std::collections::VecDeque;
 
@@ -23,7 +24,7 @@ const CHECK_TIMEOUT_MS: u64 = 60_000;
 /// The number of results that are kept for coordinators that repeat their call.
 const RESULTS_MAX: usize = 64;
 
-/// An agent action that only asks the device.
+/// A read-only agent action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Check {
     List,
@@ -53,16 +54,16 @@ struct Job {
     device: String,
     work: Work,
     state: JobState,
-    /// No attempt starts after this time. The first attempt sets it.
+    /// The time after which no attempt may start. It is set by the first attempt.
     deadline: Option<Monotonic>,
     attempts: u32,
     consent: Consent,
 }
 
-/// The coordinator's consent to the next attempt.
+/// The state of the coordinator's confirmation for the next attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Consent {
-    /// The call arrived at this time.
+    /// The coordinator's call arrived at this time.
     Given(Monotonic),
     Asked,
 }
@@ -70,7 +71,8 @@ enum Consent {
 #[allow(clippy::large_enum_variant, reason = "the queue has a few entries")]
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Work {
-    /// Acts on a target. `adopted` is the call of the fencing that took over from a lost coordinator.
+    /// An action on a target. `adopted` is the call of the fencing that took over from a lost
+    /// coordinator.
     Call {
         origin: CallOrigin,
         adopted: Option<Call>,
@@ -87,9 +89,9 @@ enum JobState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum OnFailure {
     Retry,
-    /// The call was withdrawn.
+    /// Report the failure without retrying, because the call was withdrawn.
     Report,
-    /// The check was stopped to free the device for a call.
+    /// Queue the check again, because it was only stopped to free the device for a call.
     Requeue,
 }
 
@@ -119,7 +121,8 @@ impl Job {
         }
     }
 
-    /// Returns `true` if an attempt may start now. Otherwise asks the coordinator, once.
+    /// Returns `true` if an attempt may start now. Otherwise requests confirmation from the
+    /// coordinator, unless a request is already pending.
     fn has_consent(&mut self, now: Monotonic, out: &mut Outbox<'_>) -> bool {
         let Work::Call { origin: CallOrigin { call, .. }, .. } = &self.work else { return true };
         if !call.confirms_attempts || !call.action.ends_boot() {
@@ -145,13 +148,13 @@ impl Job {
 }
 
 impl Jobs {
-    /// Creates an empty queue. `seed` is a random number.
+    /// Creates an empty queue. `seed` must be random.
     pub(super) fn new(incarnation: Incarnation, seed: u64) -> Self {
         Self {
             queue: Vec::new(),
             call_results: VecDeque::new(),
             check_results: Vec::new(),
-            // The numbers must differ from those of inherited runs.
+            // Run numbers must not collide with those from before a restart.
             last_run: incarnation.0 << 20,
             random: fastrand::Rng::with_seed(seed),
         }
@@ -174,7 +177,7 @@ impl Jobs {
         std::mem::take(&mut self.check_results)
     }
 
-    /// Queues a coordinator's call. A repeated call gets the current state or the result again.
+    /// Queues a coordinator's call. For a duplicate call, resends the current state or the result.
     pub(super) fn accept(&mut self, context: &Context, call: Call, out: &mut Outbox<'_>) {
         let (fencing, step) = (call.fencing, call.step);
         let consent = Consent::Given(context.now.monotonic);
@@ -208,8 +211,8 @@ impl Jobs {
         self.queue.push(Job { consent, ..Job::new(&device, work, state) });
     }
 
-    /// Takes over an agent that an earlier incarnation of the node daemon started. The cluster's unfencing is stopped,
-    /// because the target may be fenced by now.
+    /// Takes over an agent that was started before the node daemon restarted. An automatic
+    /// unfencing is stopped, because its target may have been fenced since.
     pub(super) fn inherit(
         &mut self,
         run: u64,
@@ -221,16 +224,18 @@ impl Jobs {
         if !origin.call.action.ends_boot() && origin.request.as_ref().is_none_or(is_unfencing) {
             out.push(Effect::Stop { run });
         }
-        // The coordinator's repeated call can arrive first. The inherited agent is already carrying it out.
+        // Drop a queued duplicate. The coordinator may have resent the call that the inherited
+        // agent is already running.
         self.queue.retain(|job| job.is_running() || job.calls().all(|call| *call != origin.call));
         let state = JobState::Running { run, on_failure: OnFailure::Retry };
         let device = origin.call.device.clone();
         let job = Job::new(&device, Work::Call { origin, adopted: None }, state);
-        // The number of earlier attempts is unknown, so there is no further one.
+        // Do not retry, because the number of earlier attempts is unknown.
         self.queue.push(Job { deadline: Some(deadline), attempts: u32::MAX, ..job });
     }
 
-    /// Withdraws one call. The coordinator always gets a result, also if the call itself was lost.
+    /// Withdraws one call. The coordinator always gets a result, even if the original call never
+    /// arrived.
     pub(super) fn withdraw_call(
         &mut self,
         context: &Context,
@@ -274,13 +279,14 @@ impl Jobs {
             }
             true
         });
-        // A lost coordinator does not know that its call was dropped, and may repeat it.
+        // Store no result for a lost coordinator. It does not know that its call was dropped, and
+        // may resend it.
         for call in dropped.iter().filter(|call| context.cluster.is_present(call.fencing.by)) {
             self.report(call.fencing, call.step, Err(WITHDRAWN.to_owned()), out);
         }
     }
 
-    /// Returns a running call that switches a node off and whose fencing has no coordinator any more.
+    /// Returns a running `off` or `reboot` call whose fencing has lost its coordinator.
     pub(super) fn find_orphan(
         &self,
         is_orphaned: impl Fn(FencingId) -> bool,
@@ -295,7 +301,8 @@ impl Jobs {
         })
     }
 
-    /// Reports the result of `orphan` for the call `heir` as well. Returns the deadline of the agent.
+    /// Attaches `successor` to the job of `orphan`, so that both calls receive its result. Returns
+    /// the agent's deadline.
     pub(super) fn adopt(&mut self, orphan: &Call, heir: Call) -> Option<Monotonic> {
         let job = self.queue.iter_mut().find(|job| job.calls().any(|call| call == orphan))?;
         if let Work::Call { adopted, .. } = &mut job.work {
@@ -304,9 +311,10 @@ impl Jobs {
         job.deadline
     }
 
-    /// Starts the jobs that are due. Calls go before checks.
+    /// Starts the jobs that are due. Calls have priority over checks.
     pub(super) fn start_due(&mut self, context: &Context, out: &mut Outbox<'_>) {
-        // The sort is stable. A call that has begun keeps its place, because its timeout is running.
+        // Jobs that have already started come first, because their timeout is running. The stable
+        // sort keeps the others in order.
         self.queue.sort_by_key(|job| (matches!(job.work, Work::Check(_)), job.deadline.is_none()));
         let mut index = 0;
         while index < self.queue.len() {
@@ -382,7 +390,7 @@ impl Jobs {
         Ok(())
     }
 
-    /// Frees a device from its checks, so that a `list` that hangs does not delay a fencing.
+    /// Stops the checks on a device, so that a hanging `list` does not delay a fencing.
     fn preempt_checks(&mut self, device: &str, out: &mut Outbox<'_>) {
         let is_check = |job: &&mut Job| job.device == device && matches!(job.work, Work::Check(_));
         for job in self.queue.iter_mut().filter(is_check) {
@@ -397,7 +405,7 @@ impl Jobs {
         }
     }
 
-    /// Takes the result of an agent, and retries or finishes its job.
+    /// Handles the result of an agent by retrying or finishing its job.
     pub(super) fn agent_ended(
         &mut self,
         context: &Context,
@@ -446,7 +454,7 @@ impl Jobs {
         out.send(fencing.by, Message::Ran { fencing, step, result });
     }
 
-    /// Sends the result of a call again. Returns `false` if there is none.
+    /// Resends the stored result of a call. Returns `false` if there is none.
     fn repeat_result(&self, fencing: FencingId, step: u64, out: &mut Outbox<'_>) -> bool {
         let known = self.call_results.iter().find(|known| (known.0, known.1) == (fencing, step));
         let Some((.., result)) = known else { return false };
@@ -473,7 +481,8 @@ const WITHDRAWN: &str = "the call was withdrawn";
 fn may_retry(context: &Context, job: &Job, at: Monotonic) -> bool {
     let Some(device) = context.local_device(&job.device) else { return false };
     let Some(Ok(traits)) = context.catalog.traits(&device.agent) else { return false };
-    // The agent may have failed after it had done its work.
+    // Do not retry if the target has rebooted, because the agent may have failed after doing its
+    // work.
     let is_done = matches!(&job.work, Work::Call { origin: CallOrigin { call, request: Some(request) }, .. }
         if call.action.ends_boot() && context.cluster.has_rebooted(&request.target));
     job.attempts < device::attempts(&device, traits, job.action().0)
@@ -481,7 +490,7 @@ fn may_retry(context: &Context, job: &Job, at: Monotonic) -> bool {
         && !is_done
 }
 
-/// Tells the coordinator that the device acts from now on, and for how long at most.
+/// Notifies the coordinator that the agent has started, and sends the remaining timeout.
 fn send_began(context: &Context, call: &Call, deadline: Monotonic, out: &mut Outbox<'_>) {
     let (fencing, step) = (call.fencing, call.step);
     let timeout_ms = deadline.since(context.now.monotonic);

@@ -1,7 +1,8 @@
-//! The limit on fencings: one broken agent whose stop fails everywhere must not have the whole
-//! cluster fenced, one node after another.
+//! The limit on fencings. It prevents a broken resource agent, whose stop fails everywhere, from
+//! getting every node fenced in turn.
 //!
-//! Only members count. A lost node serves nobody until it is fenced.
+//! The limit applies only to members. A lost node is always fenced, because its resources cannot
+//! recover until then.
 
 use model::WallTime;
 
@@ -10,7 +11,7 @@ use super::context::Context;
 use super::history::State;
 use super::request::Request;
 
-/// A fencing counts for this long.
+/// The period for which a fencing counts toward the limit.
 const WINDOW_MS: u64 = 10 * 60_000;
 
 /// Returns the reason why a request must wait for an operator, if the limit is reached.
@@ -22,10 +23,10 @@ pub(super) fn hold_reason(context: &Context, request: &Request) -> Option<String
     let limit = match catalog.limit() {
         Some(0) => return None,
         Some(limit) => limit,
-        // The cluster keeps its quorum without this many nodes.
+        // By default, allow as many fencings as the cluster can tolerate without losing quorum.
         None => (cluster.size().saturating_sub(1) / 2).max(1),
     };
-    // If the clock was set back, the end of a fencing lies in the future.
+    // Check both directions, because the end time lies in the future if the clock was set back.
     let is_recent = |at: WallTime| at + WINDOW_MS > now.wall && now.wall + WINDOW_MS > at;
     let mut targets: Vec<&str> = history
         .all()

@@ -1,21 +1,22 @@
-//! The fencer's decisions: no clock, no files, no processes. ARCHITECTURE.md has the contract.
+//! The fencer's decision logic, which does no I/O. ARCHITECTURE.md describes its contract.
 //!
-//! Each node has a [`Fencer`]. The fencer that receives a request coordinates the fencing: it asks all
-//! members which devices they can use on the target, and has one member after another run an agent.
+//! Each node has a [`Fencer`]. The fencer that receives a request coordinates the fencing. It
+//! queries all members for devices that can fence the target, and then has one member after another
+//! run an agent.
 //!
-//! Each duty owns its state:
+//! Each component owns its state:
 //!
 //! | module | state |
 //! |---|---|
 //! | [`fencing`] | one fencing that this node coordinates, with its phase |
-//! | [`discovery`] | open questions about which devices can act on a target |
+//! | [`discovery`] | pending queries for the devices that can fence a target |
 //! | [`jobs`] | agents that wait or run on this node |
 //! | [`handover`] | requests to fence this node, which another member must coordinate |
 //! | [`clients`] | tools that wait for a result |
 //!
-//! All duties read the [`context`]: the [`cluster`], the [`catalog`] of devices, the [`history`] that all members
-//! share, and the watchdogs ([`self_fencing`]). They talk to each other through the [`outbox`], with the same
-//! messages that they send to other members.
+//! All components read the [`context`]: the [`cluster`], the [`catalog`] of devices, the
+//! [`history`] that all members share, and the watchdogs ([`self_fencing`]). They communicate
+//! through the [`outbox`], with the same messages that they send to other members.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 

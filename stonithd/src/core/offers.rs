@@ -1,4 +1,4 @@
-//! The response to the question which devices a member can use on a target.
+//! A member's response to a query for the devices that can fence a target.
 
 use std::collections::BTreeMap;
 
@@ -7,20 +7,20 @@ use serde::{Deserialize, Serialize};
 /// A device that can act on the target.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offer {
-    /// Its id.
+    /// The device ID.
     pub device: String,
-    /// It is active on the node that offers it, so that node can reach it.
+    /// `true` if the device's monitor succeeds on the offering node.
     pub verified: bool,
-    /// Nodes are given their storage back with it before resources start there.
+    /// `true` if a node must be unfenced with this device before it can run resources.
     pub unfences: bool,
-    /// Switching on is something that only the target itself can do.
+    /// `true` if the `on` action must run on the target itself.
     pub on_target: bool,
-    /// How long it may take at most, with delays and further tries.
+    /// The maximum duration of the action, including delays and retries.
     pub patience_ms: u64,
-    /// Whoever offers it says when it begins (`Message::Began`), which not all versions do.
+    /// `true` if the offering node sends `Message::Began`. Older versions do not.
     #[serde(default)]
     pub tells_begin: bool,
-    /// A reboot with this device leaves the target off.
+    /// `true` if a reboot with this device leaves the target off.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stays_off: bool,
 }
@@ -28,11 +28,12 @@ pub struct Offer {
 /// The devices that one member can use on a target.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offers {
-    /// Devices that can act on it.
+    /// The devices that can fence the target.
     pub devices: Vec<Offer>,
-    /// Devices of which that is not known yet: another message follows.
+    /// The number of devices that are still being checked. If it is not zero, another response
+    /// follows.
     pub unknown: usize,
-    /// Why that can't be known of a device: what its agent said.
+    /// The agent's error for each device that could not be checked.
     #[serde(default)]
     pub failures: BTreeMap<String, String>,
 }

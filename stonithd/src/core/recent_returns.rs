@@ -1,13 +1,15 @@
-//! Nodes that became members just after they were confirmed off.
+//! Tracks nodes that joined the membership just after they were confirmed off.
 //!
-//! The last heartbeats of a node can complete a view after the device has switched it off. So such a return voids the
-//! proof at once, but shows that the device was wrong only if the node stays.
+//! A node's last heartbeats can still form a membership view after a device has switched the node
+//! off. Such a return invalidates the confirmation immediately, but proves the device wrong only if
+//! the node stays a member.
 
 use model::Monotonic;
 
 use super::request::FencingId;
 
-/// The proofs in question, each with the time at which a dead target would have left the view.
+/// The fencings under observation, each with the time by which a dead target would have left the
+/// membership.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecentReturns(Vec<(FencingId, Monotonic)>);
 
@@ -16,7 +18,7 @@ impl RecentReturns {
         self.0.push((proof, deadline));
     }
 
-    /// Takes the proofs whose deadline has passed.
+    /// Removes and returns the fencings whose deadline has passed.
     pub(super) fn take_due(&mut self, now: Monotonic) -> Vec<FencingId> {
         self.0.extract_if(.., |(_, deadline)| now >= *deadline).map(|(proof, _)| proof).collect()
     }

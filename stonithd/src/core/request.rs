@@ -5,20 +5,20 @@ use std::fmt;
 use model::{BootId, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// What is done to a node.
+/// A fencing action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Action {
-    /// Switch it on, or give it its storage back.
+    /// Powers the node on, or restores its storage access.
     On,
-    /// Switch it off.
+    /// Powers the node off.
     Off,
-    /// Switch it off and on again.
+    /// Power-cycles the node.
     Reboot,
 }
 
 impl Action {
-    /// Returns the word that agents and configurations use.
+    /// Returns the action's name as used by agents and in the configuration.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::On => "on",
@@ -27,7 +27,7 @@ impl Action {
         }
     }
 
-    /// Reads the word that configurations use; `poweroff` is an old one.
+    /// Parses an action name. `poweroff` is a legacy alias of `off`.
     pub fn parse(word: &str) -> Option<Self> {
         match word {
             "on" => Some(Self::On),
@@ -37,7 +37,7 @@ impl Action {
         }
     }
 
-    /// Tells whether nothing that ran on the node runs after it.
+    /// Returns `true` for `Off` and `Reboot`, which stop everything that runs on the node.
     pub fn ends_boot(self) -> bool {
         match self {
             Self::Off | Self::Reboot => true,
@@ -52,27 +52,27 @@ impl fmt::Display for Action {
     }
 }
 
-/// The number of a fencing: the node that coordinates it, and its own count.
+/// The cluster-wide ID of a fencing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FencingId {
-    /// Who coordinates it.
+    /// The coordinating node.
     pub by: NodeId,
-    /// Unique on that node, also after a restart.
+    /// A number that is unique on the coordinating node, even across restarts.
     pub number: u64,
 }
 
-/// Who waits for the end of a fencing; the caller's own number.
+/// An ID, chosen by the caller, of a client that waits for a fencing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ClientId(pub u64);
 
-/// Whom a fencing is for.
+/// The node to be fenced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Target {
-    /// The name that devices know it by.
+    /// The node name that is passed to fence devices.
     pub name: String,
-    /// The cluster node, if it is one.
+    /// The node ID, or `None` if the target is not a cluster node.
     pub node: Option<NodeId>,
-    /// The boot that is meant: a fencing proves nothing of a later one.
+    /// The boot to fence. The result of the fencing does not apply to later boots.
     pub boot: Option<BootId>,
 }
 
@@ -91,21 +91,19 @@ impl Target {
 /// A request for a fencing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Request {
-    /// Whom.
     pub target: Target,
-    /// What.
     pub action: Action,
-    /// The program or daemon that asks.
+    /// The name of the requesting program or daemon.
     pub client: String,
-    /// Why, in words for people; may be empty.
+    /// A human-readable reason, which may be empty.
     pub reason: String,
-    /// The cluster decided it, not an operator: a fencing that was done is not repeated, and the
-    /// limit holds.
+    /// `true` if the cluster made the request rather than an operator. Such a request is subject to
+    /// the fencing limit, and is skipped if the target is already fenced.
     pub by_cluster: bool,
-    /// On top of the delays that devices have of their own; none = no delay at all.
+    /// The time added to each device's own delay. `None` disables all delays.
     pub delay_ms: Option<u64>,
-    /// How long a device may take, where its own parameters don't say.
+    /// The timeout for devices that do not configure one.
     pub timeout_ms: u64,
-    /// The same fencing, if it ended no longer than this ago, is enough.
+    /// The maximum age of an identical, successful fencing that satisfies this request.
     pub tolerance_ms: u64,
 }

@@ -1,8 +1,9 @@
-//! Nodes that end themselves: a watchdog resets its host when that has been without the others for so long.
+//! Watchdog self-fencing: a watchdog resets its host some time after the host loses the cluster.
 //!
-//! A member tells the others how soon its host ends without them, and the log keeps that for the boot. When
-//! it is lost and no device has fenced it, it counts as off after that time, also for those who start only
-//! later. A node of which the log has no such promise is not taken for off.
+//! Each member announces how soon that happens, and the replicated log stores this guarantee for
+//! the member's current boot. If the member is lost and no device fences it, it is considered off
+//! after that time, even by nodes that start later. A node without a guarantee in the log is never
+//! considered off in this way.
 
 use std::collections::BTreeMap;
 
@@ -11,69 +12,73 @@ use serde::{Deserialize, Serialize};
 
 use super::request::Target;
 
-/// The cluster property with the time after which a lost node counts as off.
+/// The cluster property that sets the time after which a lost node is considered off.
 pub(super) const PROPERTY: &str = "fencing-watchdog-timeout";
 
-/// What proves a fencing without a device.
+/// The device name that is recorded for a watchdog fencing.
 pub(super) const DEVICE: &str = "watchdog";
 
-/// What a host promises for one boot.
+/// A host's guarantee to fence itself, valid for one boot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Guard {
-    /// The node.
     pub node: NodeId,
-    /// Its boot.
+    /// The boot to which the guarantee applies.
     pub boot: BootId,
-    /// The incarnation of its node daemon. A later one may have no watchdog.
+    /// The incarnation of the host's node daemon. A later incarnation may run without a watchdog.
     #[serde(default)]
     pub life: Incarnation,
-    /// The time of its watchdog.
+    /// The watchdog timeout.
     pub watchdog_ms: u64,
-    /// How long after its loss the host has ended at the latest.
+    /// The maximum time from losing the cluster until the host is down.
     pub ends_after_ms: u64,
 }
 
 impl Guard {
-    /// The value of `ends_after_ms` of a host that ends when a shared disk says so, and else lives on.
+    /// The value of `ends_after_ms` for a host that only fences itself on a message from an sbd
+    /// disk.
     pub const NEVER: u64 = u64::MAX;
 }
 
-/// Whether a node has ended by itself.
+/// The result of checking whether a node has fenced itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
-    /// Nothing makes sure of it, and why.
+    /// Self-fencing is not guaranteed. Contains the reason.
     Unknown(String),
-    /// It has not had its time.
+    /// The timeout has not expired yet.
     Wait,
-    /// It has; this proves it.
+    /// The node is off. Contains the evidence for the fencing record.
     Off(String),
 }
 
 /// The watchdogs of all nodes, and the time since each node was lost.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SelfFencing {
-    /// None: it follows from the watchdog of the node. Zero: no node is taken for off.
+    /// The configured timeout. `None` derives it from the node's watchdog timeout, and zero
+    /// disables watchdog fencing.
     timeout_ms: Option<u64>,
-    /// What members have said.
+    /// The guarantees that members have announced.
     guards: BTreeMap<NodeId, Guard>,
-    /// What the log has: nothing was started on these nodes without their watchdogs.
+    /// The guarantees in the replicated log. No resource was started on these nodes without an
+    /// armed watchdog.
     promised: BTreeMap<(NodeId, BootId), Guard>,
-    /// The boots and lives in which nodes were members last.
+    /// The boot and incarnation with which each node was last a member.
     seen: BTreeMap<NodeId, (BootId, Incarnation)>,
-    /// Since when this node has had quorum without a break: who is not with it has none since then.
+    /// The time since which this node has had quorum continuously. Nodes outside this partition
+    /// cannot have had quorum since then.
     quorate_since: Option<Monotonic>,
-    /// When nodes were lost.
+    /// The time at which each absent node was lost.
     lost_at: BTreeMap<NodeId, Monotonic>,
 }
 
 impl SelfFencing {
-    /// Takes the property as the configuration has it.
+    /// Applies the value of the `fencing-watchdog-timeout` property.
     pub(super) fn configure(&mut self, value: Option<&str>) {
         let value = value.filter(|value| !value.is_empty() && !value.starts_with('-'));
         self.timeout_ms = value.and_then(|text| text.parse().ok()).map(|Interval(ms)| ms);
     }
 
-    /// Takes what a host promises; false when it is known. The lives of another boot may be counted anew.
+    /// Stores a host's announcement. Returns `false` if it is a duplicate or stale. Incarnations
+    /// are only compared within the same boot.
     pub(super) fn take(&mut self, mut guard: Guard) -> bool {
         if let Some(seen) = self.seen.get(&guard.node) {
             name_life(&mut guard, *seen);
@@ -88,8 +93,8 @@ impl SelfFencing {
         is_new
     }
 
-    /// Takes what another node has heard of a host. That may be of an earlier boot, or of nobody knows which
-    /// incarnation.
+    /// Stores an announcement relayed by another node, unless it is for a different boot or names
+    /// no incarnation.
     pub(super) fn take_from_another(&mut self, guard: Guard) {
         let may_hold = self.guards.get(&guard.node).is_none_or(|known| known.boot == guard.boot);
         if may_hold && guard.life != Incarnation::default() {
@@ -97,38 +102,39 @@ impl SelfFencing {
         }
     }
 
-    /// Takes all that the log has.
+    /// Replaces the stored guarantees with those in the replicated log.
     pub(super) fn take_promises(&mut self, promises: Vec<Guard>) {
         self.promised = promises.into_iter().map(|one| ((one.node, one.boot), one)).collect();
     }
 
-    /// Returns what a host has promised since it became a member.
+    /// Returns the guarantee that a node announced for the boot and incarnation with which it was
+    /// last a member.
     pub(super) fn guard(&self, node: NodeId) -> Option<Guard> {
         let (guard, seen) = self.guards.get(&node).zip(self.seen.get(&node))?;
         ((guard.boot, guard.life) == *seen).then_some(*guard)
     }
 
-    /// Tells whether a host has promised something since it became a member.
+    /// Returns `true` if a node has announced a guarantee since it last joined.
     pub(super) fn is_guarded(&self, node: NodeId) -> bool {
         self.guard(node).is_some()
     }
 
-    /// Returns the nodes that have promised nothing since they became members.
+    /// Returns the nodes that have announced no guarantee since they last joined.
     pub(super) fn unguarded(&self) -> impl Iterator<Item = NodeId> {
         self.seen.keys().copied().filter(|node| !self.is_guarded(*node))
     }
 
-    /// Returns what all hosts have promised.
+    /// Returns all announced guarantees.
     pub(super) fn all(&self) -> Vec<Guard> {
         self.guards.values().copied().collect()
     }
 
-    /// Tells whether any node has a watchdog.
+    /// Returns `true` if any node has a watchdog.
     pub(super) fn is_used(&self) -> bool {
         !self.guards.is_empty() || !self.promised.is_empty()
     }
 
-    /// Takes another view in the place of `former`.
+    /// Handles a change of the membership view from `former` to `view`.
     pub(super) fn view_changed(&mut self, now: Monotonic, former: &View, view: &View) {
         if !view.quorate {
             self.quorate_since = None;
@@ -148,7 +154,7 @@ impl SelfFencing {
         }
     }
 
-    /// Tells whether a node has ended by itself.
+    /// Checks whether the target must have fenced itself by now.
     pub(super) fn verdict(&self, now: Monotonic, view: &View, target: &Target) -> Verdict {
         let name = &target.name;
         let guard = target.node.zip(target.boot).and_then(|key| self.promised.get(&key));
@@ -166,7 +172,7 @@ impl SelfFencing {
             ));
         };
         if view.members.contains_key(&node) {
-            // it hears that it is to be fenced, and gets no more food for its watchdog
+            // The target sees its own pending fencing and stops feeding its watchdog.
             return Verdict::Wait;
         }
         let since = self.lost_at.get(&node).map_or(since, |lost| since.max(*lost));
@@ -183,8 +189,8 @@ impl SelfFencing {
     }
 }
 
-/// A node of an earlier version does not name the incarnation in which it promises something: it is the one in which
-/// it is a member then.
+/// Fills in the incarnation that older versions omit from their announcements, using the one with
+/// which the node is a member.
 fn name_life(guard: &mut Guard, (boot, life): (BootId, Incarnation)) {
     if guard.life == Incarnation::default() && guard.boot == boot {
         guard.life = life;
@@ -219,7 +225,7 @@ mod tests {
         Target { name: "n3".to_owned(), node: Some(LOST), boot: Some(BOOT) }
     }
 
-    /// A cluster of three that loses a guarded node at the second 10.
+    /// Returns a three-node cluster that loses a watchdog-protected node at 10 seconds.
     fn after_loss(timeout: Option<&str>) -> SelfFencing {
         let mut all = SelfFencing::default();
         all.configure(timeout);
@@ -255,7 +261,7 @@ mod tests {
         let mut all = after_loss(None);
         all.take_promises(Vec::new());
         assert_eq!(off_after(&all), None);
-        // what it said itself may be of an earlier incarnation
+        // The node's own announcement is not enough, because it may be from an earlier incarnation.
         assert!(all.take(guard(LOST, 1)));
         assert_eq!(off_after(&all), None);
         let earlier = Guard { boot: BootId(0), ..guard(LOST, 1) };
@@ -269,7 +275,7 @@ mod tests {
         assert_eq!(all.unguarded().count(), 3);
         assert!(all.take(guard(LOST, 1)) && !all.take(guard(LOST, 1)));
         assert_eq!(all.unguarded().collect::<Vec<_>>(), [NodeId(1), NodeId(2)]);
-        // its node daemon was started again, perhaps without sbd
+        // The node daemon restarts, possibly without sbd.
         let mut again = view(&[1, 2, 3], true);
         again.members.get_mut(&LOST).unwrap().incarnation = Incarnation(2);
         all.view_changed(Monotonic(20_000), &view(&[1, 2], true), &again);
@@ -321,7 +327,7 @@ mod tests {
     #[test]
     fn the_time_begins_anew_with_quorum() {
         let mut all = after_loss(None);
-        // the lost node may have been with the others meanwhile
+        // The lost node may have been in a quorate partition in the meantime.
         all.view_changed(Monotonic(15_000), &view(&[1, 2], true), &view(&[1], false));
         assert_eq!(off_after(&all), None);
         all.view_changed(Monotonic(30_000), &view(&[1], false), &view(&[1, 2], true));

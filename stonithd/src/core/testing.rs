@@ -1,4 +1,4 @@
-//! A cluster of fencers for stories: they talk to each other, and devices do what a story says.
+//! A simulated cluster of fencers with scripted devices, for tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,17 +9,17 @@ use super::device::AgentTraits;
 use super::interface::{Message, Now};
 use super::{Action, AgentCall, ClientId, Effect, Event, Fencer, Record, Request, State, Target};
 
-/// How a device answers.
+/// A function that returns the result of a simulated device action.
 pub(super) type Answer = fn(&Device) -> Result<String, String>;
 
-/// A use of a device.
+/// One simulated run of a fence agent.
 #[derive(Clone, Debug)]
 pub(super) struct Device {
     pub(super) on: u32,
     pub(super) id: String,
     pub(super) action: String,
     pub(super) target: String,
-    /// Its agent is being ended.
+    /// `true` if the agent is being stopped.
     pub(super) is_stopped: bool,
 }
 
@@ -27,29 +27,30 @@ pub(super) struct World {
     pub(super) now: u64,
     pub(super) fencers: BTreeMap<NodeId, Fencer>,
     pub(super) answer: Answer,
-    /// Agents that run, until when.
+    /// The running agents, each with its end time, node and run number.
     pub(super) running: Vec<(u64, NodeId, u64, Device)>,
     pub(super) takes_ms: u64,
-    /// `DEVICE ACTION TARGET on NODE`, in the order in which agents began.
+    /// The agent runs in the order in which they started, formatted as
+    /// `DEVICE ACTION TARGET on NODE`.
     pub(super) used: Vec<String>,
     pub(super) ended: BTreeMap<NodeId, Vec<Record>>,
     pub(super) answers: BTreeMap<ClientId, Result<String, String>>,
     pub(super) warnings: Vec<String>,
     pub(super) loses: bool,
     pub(super) messages: u64,
-    /// Nodes that no message reaches or leaves.
+    /// The nodes that can neither send nor receive messages.
     pub(super) cut_off: BTreeSet<NodeId>,
     /// Nodes that run a version without `Began`, `Ready` and `Withdraw`.
     pub(super) old: BTreeSet<NodeId>,
     /// Devices that report success and act on other hosts.
     pub(super) wrong: BTreeSet<String>,
-    /// Devices take away storage, and leave their targets running.
+    /// If `true`, devices cut off storage and leave their targets running.
     pub(super) cuts_storage: bool,
-    /// Boots of nodes that have started again.
+    /// The new boot IDs of nodes that have rebooted.
     pub(super) boots: BTreeMap<NodeId, BootId>,
     /// Every run of an agent, with its node and its number.
     pub(super) calls: Vec<(NodeId, u64, AgentCall)>,
-    /// Agents do not answer the question for their metadata.
+    /// If `true`, agents never respond to metadata requests.
     pub(super) withholds_metadata: bool,
 }
 
@@ -57,7 +58,7 @@ pub(super) fn works(_: &Device) -> Result<String, String> {
     Ok("Success".to_owned())
 }
 
-/// Makes devices, each with `NAME=VALUE` parameters.
+/// Builds a CIB with the given devices. Parameters are `NAME=VALUE` pairs separated by `|`.
 pub(super) fn config(devices: &[(&str, &str)], more: &str) -> Arc<cib::Element> {
     let primitives: String = devices
         .iter()
@@ -134,14 +135,14 @@ impl World {
         world
     }
 
-    /// Tells a fencer what its node daemon reads at the start.
+    /// Sends a fencer the node list and configuration, as its node daemon does at startup.
     fn introduce(&mut self, id: NodeId, config: &Arc<cib::Element>) {
         let names = self.fencers.keys().map(|id| (*id, format!("n{id}").into())).collect();
         self.tell(id, Event::Nodes(names));
         self.tell(id, Event::Config(Arc::clone(config)));
     }
 
-    /// Starts a node daemon again; the view stays.
+    /// Restarts a node daemon without changing the membership view.
     pub(super) fn restart(&mut self, node: u32, config: &Arc<cib::Element>) {
         let (id, view) = (NodeId(node), self.fencers[&NodeId(node)].view().clone());
         self.fencers.insert(id, fencer(id, 2));
@@ -149,13 +150,13 @@ impl World {
         self.tell(id, Event::View(view));
     }
 
-    /// Installs a view on its members; whoever is not in it has lost its power.
+    /// Installs a quorate membership view on `members`. Agents on all other nodes are killed.
     pub(super) fn view(&mut self, members: &[NodeId]) {
         self.running.retain(|(_, on, ..)| members.contains(on));
         self.install(members, true);
     }
 
-    /// Parts the cluster; the first half has quorum.
+    /// Splits the cluster into two partitions. The first has quorum.
     pub(super) fn split(&mut self, first: &[u32], second: &[u32]) {
         for (half, quorate) in [(first, true), (second, false)] {
             self.install(&half.iter().copied().map(NodeId).collect::<Vec<_>>(), quorate);
@@ -176,7 +177,7 @@ impl World {
         }
     }
 
-    /// A host goes silent; it will be back in another boot.
+    /// Removes a host from all membership views and gives it a new boot ID.
     fn lose(&mut self, name: &str) {
         let Some(lost) = self.fencers.keys().copied().find(|id| format!("n{id}") == name) else {
             return;
@@ -267,7 +268,8 @@ impl World {
         }
     }
 
-    /// Returns a message as a node of another version has it.
+    /// Converts a message to the old protocol if either node runs an old version. Returns `None` if
+    /// that version lacks the message.
     fn translated(&self, from: NodeId, to: NodeId, message: Message) -> Option<Message> {
         if ![from, to].iter().any(|node| self.old.contains(node)) {
             return Some(message);
@@ -291,7 +293,7 @@ impl World {
         Some(serde_json::from_value(json).unwrap())
     }
 
-    /// Has the agent that all devices have give nodes their storage back, too.
+    /// Makes the agent of all devices support unfencing.
     pub(super) fn unfence(&mut self, on_target: bool) {
         let traits = AgentTraits {
             host_argument: Some("port".to_owned()),
@@ -308,7 +310,7 @@ impl World {
         }
     }
 
-    /// Connects two nodes anew.
+    /// Simulates a reconnection between two nodes.
     pub(super) fn connect(&mut self, one: u32, other: u32) {
         for (at, node) in [(one, other), (other, one)] {
             self.tell(NodeId(at), Event::Connected { node: NodeId(node) });
@@ -346,7 +348,7 @@ impl World {
         self.tell(NodeId(at), Event::Fence { client: None, request });
     }
 
-    /// Returns `true` if a member knows that a node is being fenced.
+    /// Returns `true` if member `at` knows that `node` is being fenced.
     pub(super) fn is_target(&self, at: u32, node: u32) -> bool {
         self.fencers[&NodeId(at)].targets().any(|target| target.node == Some(NodeId(node)))
     }
@@ -361,7 +363,7 @@ impl World {
         self.now - began
     }
 
-    /// Returns how fencings ended, as one member has heard it.
+    /// Returns the outcomes of the fencings as seen by member `at`.
     pub(super) fn ends(&self, at: u32) -> Vec<String> {
         let own = self.ended.get(&NodeId(at)).into_iter().flatten();
         own.map(|record| match &record.state {

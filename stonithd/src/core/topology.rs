@@ -1,4 +1,4 @@
-//! Fencing levels: which devices together fence a node, and what comes next when they fail.
+//! The fencing topology, which groups devices into levels that are tried in order.
 
 use std::collections::BTreeMap;
 
@@ -10,14 +10,14 @@ use regex::RegexBuilder;
 pub(super) struct Level {
     target: For,
     index: u32,
-    /// Their ids, in order.
+    /// The device IDs, in order.
     devices: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
 enum For {
     Node(String),
-    /// Names that an expression matches.
+    /// Nodes whose names match a regular expression.
     Pattern(regex::Regex),
     /// Nodes with an attribute of this value.
     Attribute(String, String),
@@ -52,8 +52,11 @@ fn level(element: &Element) -> Option<Level> {
     })
 }
 
-/// Returns the devices of each level for a node, the first level first; none if it has no levels.
-/// Levels for its name go before those for a pattern, and these before those for an attribute.
+/// Returns the devices of each level for a node in level order, or `None` if the node has no
+/// levels.
+///
+/// Levels that match by name take precedence over those that match by pattern, which take
+/// precedence over those that match by attribute.
 pub(super) fn levels_of(
     levels: &[Level],
     node: &str,

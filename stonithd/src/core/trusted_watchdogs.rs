@@ -1,4 +1,4 @@
-//! The nodes whose watchdogs count as fencing.
+//! Determines which nodes may be fenced by their watchdog.
 
 use cib::Element;
 use model::fence_agent::WATCHDOG;
@@ -6,15 +6,17 @@ use pengine::FenceDevice;
 
 use super::device;
 
-/// The nodes that the `fence_watchdog` devices name. Without such a device all watchdogs count.
+/// The nodes listed by `fence_watchdog` devices. If there is no such device, all watchdogs are
+/// trusted.
 #[derive(Clone, Debug, Default)]
 pub struct TrustedWatchdogs {
-    /// The enabled devices; `None` if the configuration has no such device at all.
+    /// The enabled `fence_watchdog` devices, or `None` if the configuration has no such device.
     devices: Option<Vec<FenceDevice>>,
 }
 
 impl TrustedWatchdogs {
-    /// Selects from the `enabled` devices of a configuration. A disabled device names no node.
+    /// Builds the set from a configuration and its `enabled` devices. A disabled device covers no
+    /// node.
     pub fn new(config: &Element, enabled: &[FenceDevice]) -> Self {
         let is_configured = cib::resources::primitives(config)
             .any(|one| one.get("class") == Some("stonith") && one.get("type") == Some(WATCHDOG));
@@ -22,7 +24,7 @@ impl TrustedWatchdogs {
         Self { devices: (is_configured || !devices.is_empty()).then_some(devices) }
     }
 
-    /// Returns `true` if the watchdog of this node counts.
+    /// Returns `true` if `node` may be fenced by its watchdog.
     pub fn contains(&self, node: &str) -> bool {
         let covers = |one: &FenceDevice| device::named(one).is_empty() || device::names(one, node);
         self.devices.as_ref().is_none_or(|devices| devices.iter().any(covers))

@@ -1,9 +1,11 @@
-//! Commands of the smaller tools on files (`crm_mon`, `crm_resource`, `cibadmin`, …), given to ours and to those of an
-//! installed pacemaker-cli-utils (2.1.5, run as they are and never read): both must end alike, give the same data,
-//! say something to people or nothing, and leave the same file.
+//! Compares our `crm_mon`, `crm_resource`, `cibadmin` and other tools with an installed
+//! pacemaker-cli-utils 2.1.5, which is only run as a black box.
 //!
-//! A line is a start file, which belongs to the recorded commands or is a case of the scheduler corpus, the tool and its
-//! words; `FILE` is the file.
+//! Both must have the same exit status, standard output and resulting file. Either both or neither
+//! must write to standard error.
+//!
+//! Each input line holds a start file, a tool and its arguments. The start file comes from the
+//! snapshot tests or the scheduler corpus, and `FILE` stands for its path.
 
 use std::path::{Path, PathBuf};
 
@@ -16,7 +18,7 @@ use crate::purpose::Purpose;
 use crate::tally::Tally;
 use crate::{chosen, lines, number, starts};
 
-/// Commands by tool.
+/// The commands to compare, grouped by tool.
 pub(crate) const AREAS: &[(&str, &str)] = &[
     ("cibadmin", include_str!("commands/cibadmin.txt")),
     ("crm_attribute", include_str!("commands/crm_attribute.txt")),
@@ -26,10 +28,10 @@ pub(crate) const AREAS: &[(&str, &str)] = &[
     ("small tools", include_str!("commands/small.txt")),
 ];
 
-/// What we answer otherwise on purpose, and why.
+/// The intentional differences and their reasons.
 const PURPOSE: &str = include_str!("clustertools.txt");
 
-/// What 3.0 says otherwise than 2.1.5: texts of results, as pcs's recorded status has them.
+/// Pairs of Pacemaker 2.1.5 wording and its 3.0 replacement, as seen in the recorded pcs status.
 const REWORDED: &[(&str, &str)] = &[
     ("'error'", "'Error occurred'"),
     ("'not running'", "'Not running'"),
@@ -40,10 +42,10 @@ const REWORDED: &[(&str, &str)] = &[
     ("<crm_mon version=\"2.1.5\">", "<crm_mon version=\"3.0.1\">"),
 ];
 
-/// Where the installed tools are.
+/// The directory of the reference tools.
 const ORACLES: &str = "/usr/sbin";
 
-/// Says why there is nothing to compare with.
+/// Returns the reason to skip the comparison if the reference tools are not installed.
 pub(crate) fn missing() -> Option<String> {
     let there = Path::new(ORACLES).join("crm_mon").exists();
     (!there).then(|| format!("no pacemaker-cli-utils in {ORACLES}"))
@@ -57,7 +59,7 @@ fn start_file(name: &str) -> Option<PathBuf> {
 
 fn run(program: &[&str], line: &Line, folder: &Path) -> Result<Outcome, String> {
     let path = folder.join("cib.xml");
-    // the file of the last command, or none
+    // Remove the previous command's file, if any.
     let _gone = std::fs::remove_file(&path);
     if line.start != "none" {
         let from =
@@ -70,7 +72,7 @@ fn run(program: &[&str], line: &Line, folder: &Path) -> Result<Outcome, String> 
     outcome::of(program, &words, &path, &[("CIB_file", &path), ("CIB_shadow_dir", folder)])
 }
 
-/// The data of an answer, without the moment it was given.
+/// Returns the normalized standard output, without timestamps.
 fn data(outcome: &Outcome, tool: &str) -> Vec<String> {
     let timeless =
         |line: &String| !line.contains("Last updated:") && !line.contains("<last_update");
@@ -80,7 +82,7 @@ fn data(outcome: &Outcome, tool: &str) -> Vec<String> {
     };
     let mut lines: Vec<String> =
         outcome.stdout.iter().filter(|line| timeless(line)).map(plain).collect();
-    // text may be written in two ways in XML
+    // Convert CDATA sections to escaped text, because both forms are equivalent.
     let mut quoted = false;
     for line in &mut lines {
         let mut rest = std::mem::take(line);
@@ -92,7 +94,7 @@ fn data(outcome: &Outcome, tool: &str) -> Vec<String> {
         }
         line.push_str(&if quoted { escaped(&rest) } else { rest });
     }
-    // in which order one constraint bans its nodes is chance
+    // Sort the bans, because their order within one constraint is arbitrary.
     let is_ban = |line: &String| line.contains("<ban ") || line.contains("\tprevents ");
     let (places, mut bans): (Vec<usize>, Vec<String>) =
         lines.iter().cloned().enumerate().filter(|(_, line)| is_ban(line)).unzip();
@@ -107,7 +109,7 @@ fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
-/// Returns the first thing that is different, ours and the other's.
+/// Returns the first difference as our line and the reference tool's line.
 fn difference(ours: &Outcome, other: &Outcome, tool: &str) -> Option<(String, String)> {
     let only = |here: &[String], there: &[String]| {
         here.iter().find(|line| !there.contains(line)).cloned().unwrap_or_default()
@@ -145,9 +147,9 @@ pub(crate) fn compare(area: &str, text: &str) -> Result<Completion, String> {
             let other = run(&[&format!("{ORACLES}/{tool}")], &command, &folder)?;
             match difference(&ours, &other, &tool) {
                 None => {}
-                // it died of a signal
+                // The reference tool was killed by a signal.
                 Some(_) if other.code < 0 => tally.explained(&ours, &other),
-                // how each is used is said in its own words
+                // The help texts are expected to differ.
                 Some(_) if command.words.iter().any(|word| word == "--help") => {
                     tally.explained(&ours, &other)
                 }

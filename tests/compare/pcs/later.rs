@@ -1,9 +1,9 @@
-//! Where the two may differ when the other pcs is the first 0.12: ours answers as later ones do. What these do is in
-//! the recorded commands.
+//! Allowed differences from pcs 0.12.0, where we follow later 0.12 releases. The snapshot tests
+//! record the later behavior.
 
 use crate::newer::Known;
 
-/// What is known of 0.12.0.
+/// The known differences from pcs 0.12.0.
 pub(crate) const TWELVE: Known =
     Known { unsaid: UNSAID, reworded: REWORDED, otherwise: ELSE, is_older: false };
 
@@ -32,13 +32,13 @@ const REWORDED: &[(&str, &str)] = &[
     ("targert resource", "target resource"),
     ("defaults ...", "defaults..."),
     ("config ...", "config..."),
-    // an operation has the booleans of the schema
+    // Operations accept only the boolean values of the schema.
     (
         "a pacemaker boolean value: '0', '1', 'false', 'n', 'no', 'off', 'on', 'true', 'y', 'yes'",
         "a boolean value: '0', '1', 'false', 'true'",
     ),
     ("fencing-watchdog-timeout / stonith-watchdog-timeout", "stonith-watchdog-timeout"),
-    // the name of a cluster has a limit
+    // Cluster names have a length limit.
     (
         "cluster name cannot be empty, use a string (min length: 1) (max length: 256)",
         "cluster name cannot be empty",

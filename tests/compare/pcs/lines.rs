@@ -1,16 +1,18 @@
-//! Commands as `commands/*.txt` has them: a line is a start file and words, `{a|b|}` stands for one of
-//! several. A line is all the commands its alternatives make.
+//! Parses the command templates in `commands/*.txt`.
+//!
+//! Each line holds a start file and arguments. `{a|b|}` lists alternatives, and a line expands to
+//! every combination of them.
 
 /// One command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Line {
-    /// What it works on: `rich`, `two`, … of `STARTS`.
+    /// The name of the input file in `STARTS`, such as `rich` or `two`.
     pub(crate) start: String,
-    /// Its words, without the options that name the file.
+    /// The arguments, without the options that name the input file.
     pub(crate) words: Vec<String>,
 }
 
-/// A line taken apart: what stands fast, and alternatives.
+/// Splits a template into segments, each a list of alternatives. Fixed text is a list of one.
 fn parts(line: &str) -> Vec<Vec<&str>> {
     let mut parts = Vec::new();
     let mut rest = line;
@@ -24,12 +26,12 @@ fn parts(line: &str) -> Vec<Vec<&str>> {
     parts
 }
 
-/// How many commands a line makes.
+/// Returns the number of commands to which a template expands.
 pub(crate) fn count(line: &str) -> usize {
     parts(line).iter().map(Vec::len).product()
 }
 
-/// Makes the command with a number below `count`.
+/// Returns the expansion with the given index, which must be below `count`.
 pub(crate) fn nth(line: &str, mut number: usize) -> Option<Line> {
     let mut text = String::new();
     for choices in parts(line) {
@@ -40,7 +42,8 @@ pub(crate) fn nth(line: &str, mut number: usize) -> Option<Line> {
     Some(Line { start: words.next()?, words: words.collect() })
 }
 
-/// Splits a text as a shell does, as far as quotes and backslashes go; none when a quote is open.
+/// Splits text into words, honoring shell quotes and backslashes. Returns `None` if a quote is not
+/// closed.
 fn words(text: &str) -> Option<Vec<String>> {
     let mut all = Vec::new();
     let mut word: Option<String> = None;
@@ -62,7 +65,7 @@ fn words(text: &str) -> Option<Vec<String>> {
     quote.is_none().then_some(all)
 }
 
-/// Writes words so that a shell would read them back.
+/// Joins words with shell quoting.
 pub(crate) fn shown(words: &[String]) -> String {
     let plain = |word: &&String| {
         !word.is_empty() && word.chars().all(|c| c.is_alphanumeric() || "-_=.:/,%+@".contains(c))

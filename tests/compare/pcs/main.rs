@@ -1,18 +1,21 @@
-//! Made commands on files, given to ours and to an installed `pcs` (0.11 or 0.12, run as it is and never read): both
-//! must end alike, say the same and leave the same file.
+//! Compares our `pcs` with an installed pcs 0.11 or 0.12, which is only run as a black box. For
+//! each generated command, both must produce the same exit status, output and file.
+//! `clustertools.rs` does the same for the tools of pacemaker-cli-utils.
 //!
-//! The smaller tools are compared in the same way, with those of an installed pacemaker-cli-utils (`clustertools.rs`).
+//! `SYSTOLE_COMMANDS=20 cargo test --test beside` runs 20 commands per line of `commands/*.txt`.
+//! Append `-- tag` to select one area, and set `SYSTOLE_SEED=7` to choose different commands. Each
+//! command takes half a second, so the test is skipped unless `SYSTOLE_COMMANDS` is set. It is also
+//! skipped if pcs or the start files (`starts`) are missing.
 //!
-//! `SYSTOLE_COMMANDS=20 cargo test --test beside` takes 20 commands of every line of `commands/*.txt`, `… -- tag` those of one
-//! area, `SYSTOLE_SEED=7` others than usual. It takes half a second a command, so without a number it is left
-//! out; and it is left out, with the reason, where there is no pcs or no start files (`starts`).
-//! `SYSTOLE_ORACLE` names the command of the other pcs, which may be one in a folder of its own that shares the
-//! folder of temporary files: `SYSTOLE_ORACLE='chroot /opt/other pcs'`. `OCF_ROOT=/opt/other/usr/lib/ocf` lets ours look
-//! at the same agents. That system needs `iproute2`, the fence agents of the commands, and `/run/resource-agents`.
+//! `SYSTOLE_ORACLE` sets the command for the reference pcs, for example
+//! `SYSTOLE_ORACLE='chroot /opt/other pcs'`. A chroot must share the temporary directory, and needs
+//! `iproute2`, the fence agents that the commands use, and `/run/resource-agents`. Set
+//! `OCF_ROOT=/opt/other/usr/lib/ocf` so that our pcs uses the same agents.
 //!
-//! What 0.12 does otherwise than 0.11 is in `newer.rs` with its reason, what later versions of 0.12 do otherwise than
-//! its first one in `later.rs`, what we do otherwise on purpose in `purpose.txt`. All else is printed by kinds, the most frequent first, and fails: it is looked at, and mended,
-//! or put into one of the two. A mended one has a test in `tests/cli` that needs no other pcs.
+//! Known differences are listed with their reasons: `newer.rs` for 0.11, `later.rs` for 0.12.0, and
+//! `purpose.txt` for intentional ones. Any other difference fails the test and is printed, grouped
+//! by kind with the most frequent first. Either add it to one of those lists, or fix it and add a
+//! test to `tests/cli`.
 
 #![allow(clippy::print_stdout, reason = "a test with a harness of its own tells what it found")]
 
@@ -38,7 +41,8 @@ use newer::{Difference, Known};
 use purpose::Purpose;
 use tally::Tally;
 
-/// Commands by area. `true`: 0.12 shows what there is in other words, so data is not compared.
+/// The commands, grouped by area. The flag is `true` if pcs 0.12 changed the area's output format,
+/// so that standard output is not compared.
 const AREAS: &[(&str, &str, bool)] = &[
     ("acl", include_str!("commands/acl.txt"), false),
     ("agents", include_str!("commands/agents.txt"), true),
@@ -59,10 +63,10 @@ const AREAS: &[(&str, &str, bool)] = &[
     ("tag", include_str!("commands/tag.txt"), true),
 ];
 
-/// What is answered otherwise on purpose, and why.
+/// The intentional differences and their reasons.
 const PURPOSE: &str = include_str!("purpose.txt");
 
-/// What commands work on: a document, a corosync.conf, or nothing.
+/// The input files by short name. Each is a CIB, a `corosync.conf`, or no file.
 const STARTS: &[(&str, &str)] = &[
     ("rich", "rich.xml"),
     ("empty", "empty.xml"),
@@ -82,7 +86,8 @@ fn starts() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/pcs/starts")
 }
 
-/// Returns the path of a start file: those that were made for this comparison are beside it.
+/// Returns the path of a start file. Files in this test's own directory take precedence over the
+/// shared ones.
 fn start_file(name: &str) -> PathBuf {
     let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compare/pcs/starts").join(name);
     if own.exists() { own } else { starts().join(name) }
@@ -110,7 +115,7 @@ fn missing(oracle: &str) -> Option<String> {
     missing_starts()
 }
 
-/// What is known of the other pcs, by its version.
+/// Returns the known differences for the version of the reference pcs.
 fn known_of(program: &[&str]) -> &'static Known {
     let (first, others) = program.split_first().unwrap_or((&"", &[]));
     let said = std::process::Command::new(first).args(others).arg("--version").output();
@@ -150,7 +155,7 @@ fn main() -> ExitCode {
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
-/// Takes commands of a line: all, when there are not more than wanted.
+/// Returns `wanted` random expansions of a template, or all of them if there are no more than that.
 fn chosen(line: &str, wanted: usize, dice: &mut Dice) -> Vec<Line> {
     let count = lines::count(line);
     let numbers: Vec<usize> = if count <= wanted {
@@ -164,7 +169,7 @@ fn chosen(line: &str, wanted: usize, dice: &mut Dice) -> Vec<Line> {
 fn run(program: &[&str], line: &Line, folder: &Path) -> Result<outcome::Outcome, String> {
     let name = STARTS.iter().find(|(name, _)| *name == line.start).map_or("", |(_, file)| *file);
     let path = folder.join(if name.is_empty() { "nothing" } else { name });
-    // the file of the last command, or none
+    // Remove the previous command's file, if any.
     let _gone = std::fs::remove_file(&path);
     if !name.is_empty() && name != "new.conf" {
         std::fs::copy(start_file(name), &path).map_err(|error| format!("{name}: {error}"))?;
@@ -178,8 +183,8 @@ fn run(program: &[&str], line: &Line, folder: &Path) -> Result<outcome::Outcome,
     outcome::of(program, &words, &path, &[])
 }
 
-/// Makes sure that there is something to compare with: what a broken pcs says to everything (a
-/// traceback, say) would be taken for known differences.
+/// Checks that the reference pcs works. Otherwise its failures, such as tracebacks, would be
+/// accepted as known differences.
 fn works(oracle: &[&str], folder: &Path) -> Result<(), String> {
     let words = ["property", "config"].map(str::to_owned).to_vec();
     let line = Line { start: "empty".to_owned(), words };

@@ -1,26 +1,27 @@
-//! Where the two may differ when the other pcs is 0.11: ours answers as 0.12 does. What is known of that
-//! comes from the recorded commands, run with both, and stands here with its reason.
+//! Allowed differences from pcs 0.11, where we follow 0.12. They were found by running the recorded
+//! commands with both versions.
 
 use crate::outcome::Outcome;
 
-/// What is known of a version of pcs: a text, or its beginning, and why it is no difference.
+/// The known differences between our output and that of one pcs version.
 #[derive(Debug)]
 pub(crate) struct Known {
-    /// Lines that only one of the two says: how they begin.
+    /// The prefixes of lines that only one program prints, each with the reason.
     pub(crate) unsaid: &'static [(&'static str, &'static str)],
-    /// Its wordings and what ours has for them.
+    /// Pairs of the reference wording and our wording.
     pub(crate) reworded: &'static [(&'static str, &'static str)],
-    /// How the first lines begin that only ours and only the other says.
+    /// The allowed mismatches: a fragment of our first differing line, a fragment of the
+    /// reference's, and the reason.
     pub(crate) otherwise: &'static [(&'static str, &'static str, &'static str)],
-    /// Whether it shows data, and writes rules, in an older form.
+    /// `true` if this version uses older formats for its output and for rules.
     pub(crate) is_older: bool,
 }
 
-/// What is known of 0.11.
+/// The known differences from pcs 0.11.
 pub(crate) const ELEVEN: Known =
     Known { unsaid: UNSAID, reworded: REWORDED, otherwise: ELSE, is_older: true };
 
-/// Lines that only one of the two says: how they begin, and why that is no difference.
+/// The prefixes of lines that only one program prints, each with the reason.
 const UNSAID: &[(&str, &str)] = &[
     ("Deprecation Warning: ", "what is deprecated differs from version to version"),
     ("Error: Errors have occurred, therefore", "0.12 closes errors of more commands with it"),
@@ -64,7 +65,7 @@ const UNSAID: &[(&str, &str)] = &[
     ("Warning: Setting property stonith-enabled to false", "0.12 warns of it"),
 ];
 
-/// Wordings of 0.11 and what 0.12 has for them.
+/// Pairs of pcs 0.11 wording and its 0.12 replacement.
 const REWORDED: &[(&str, &str)] = &[
     ("bundle / clone / group / resource / tag", "bundle/clone/group/resource/tag"),
     ("bundle / clone / group / resource", "bundle/clone/group/resource"),
@@ -83,8 +84,8 @@ const REWORDED: &[(&str, &str)] = &[
     ("until the constraint is removed.", "until the constraint is removed"),
 ];
 
-/// Beginnings of what ours says first where the answers are not alike, of what the other says first (empty:
-/// anything, or nothing), and why.
+/// The allowed mismatches: a fragment of our first differing line, a fragment of the reference's,
+/// and the reason. An empty fragment matches anything.
 const ELSE: &[(&str, &str, &str)] = &[
     ("Error: This command does not accept", "", "0.12 keeps fence devices and resources apart"),
     ("Error: This command cannot remove", "", "0.12 keeps fence devices and resources apart"),
@@ -263,7 +264,7 @@ fn plain(known: &Known, lines: &[String]) -> Vec<String> {
         .collect()
 }
 
-/// Says whether both say the same lines; which of several errors is told first does not count.
+/// Returns `true` if both have the same lines, in any order.
 fn is_said_alike(one: &[String], other: &[String]) -> bool {
     let sorted = |lines: &[String]| {
         let mut lines = lines.to_vec();
@@ -273,13 +274,13 @@ fn is_said_alike(one: &[String], other: &[String]) -> bool {
     sorted(one) == sorted(other)
 }
 
-/// Returns the score of an element that is written out.
+/// Returns the `score` attribute of a serialized element.
 fn score(line: &str) -> Option<&str> {
     line.split_once(" score=\"")?.1.split('"').next()
 }
 
-/// Leaves out of rules what one version writes and the other takes for granted: all parts must hold, and 0.11
-/// gives rules a score where it says nothing, and of made ids the score.
+/// Normalizes CIB lines by removing rule defaults that only one version writes, and scores in
+/// generated colocation IDs.
 fn document(lines: &[String]) -> Vec<String> {
     let given = [" boolean-op=\"and\"", " score=\"INFINITY\"", " score=\"0\""];
     let shorter = |line: &String| {
@@ -289,7 +290,7 @@ fn document(lines: &[String]) -> Vec<String> {
         } else if let Some(score) =
             text.strip_prefix("<rsc_colocation id=\"colocation-").and_then(score)
         {
-            // the id that is made has the score that is given; in 0.11 only one without its name
+            // Generated IDs contain the score, but in 0.11 only if it was given without `score=`.
             line.replacen("-INFINITY\" ", "\" ", 1).replacen(&format!("-{score}\" "), "\" ", 1)
         } else {
             line.clone()
@@ -298,19 +299,19 @@ fn document(lines: &[String]) -> Vec<String> {
     lines.iter().map(shorter).collect()
 }
 
-/// What is different between two answers.
+/// The result of comparing two outcomes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Difference {
-    /// Nothing that counts.
+    /// There is no relevant difference.
     None,
-    /// Something that is known, and why it is.
+    /// A known difference, with its reason.
     Known(&'static str),
-    /// This: ours and the other's.
+    /// An unexplained difference, with our line and the reference's line.
     New(String, String),
 }
 
-/// Finds what is different. Data is compared only where ours has no newer form of it: 0.12 shows resources,
-/// constraints and defaults in other words than 0.11.
+/// Compares two outcomes. Standard output is ignored if `newer_text` is set, because pcs 0.12
+/// formats resources, constraints and defaults differently from 0.11.
 pub(crate) fn difference(
     known: &Known,
     ours: &Outcome,

@@ -1,31 +1,29 @@
-//! What came of a command: how it ended, what it said, and what became of the file.
+//! Captures the outcome of a command: its exit status, its output and the resulting file.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 use cib::Element;
 
-/// All that is compared.
+/// The normalized outcome of a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Outcome {
     /// The exit status.
     pub(crate) code: i32,
-    /// Lines for people.
     pub(crate) stderr: Vec<String>,
-    /// Lines of data.
     pub(crate) stdout: Vec<String>,
-    /// The file afterwards, as lines that are equal where it means the same.
+    /// The resulting file, normalized so that equivalent files have equal lines.
     pub(crate) file: Vec<String>,
 }
 
 impl Outcome {
-    /// Says whether both ended alike and left the same file.
+    /// Returns `true` if both outcomes have the same exit status and file.
     pub(crate) fn has_result_of(&self, other: &Self) -> bool {
         self.code == other.code && self.file == other.file
     }
 }
 
-/// Sets without an order of their own.
+/// The elements whose children may appear in any order.
 const UNORDERED: [&str; 13] = [
     "acls",
     "alerts",
@@ -42,7 +40,7 @@ const UNORDERED: [&str; 13] = [
     "utilization",
 ];
 
-/// Change without the configuration changing.
+/// The `<cib>` attributes that can change without a change to the configuration.
 const COUNTERS: [&str; 7] = [
     "admin_epoch",
     "cib-last-written",
@@ -80,33 +78,33 @@ fn file(path: &Path) -> Vec<String> {
     }
 }
 
-/// Lines without the file's place, without what follows a usage's heading, and without the document
-/// that is listed when it is refused.
+/// Splits output into normalized lines. Replaces the file's path, and drops everything after a
+/// usage heading or a CIB update error.
 fn tidy(text: &[u8], path: &Path) -> Vec<String> {
     let mut text = String::from_utf8_lossy(text).replace(&*path.to_string_lossy(), "FILE");
-    // the other's agents may be in a folder of its own
+    // The reference pcs may have its agents in a different directory.
     if let Ok(root) = std::env::var("OCF_ROOT") {
         text = text.replace(&root, "/usr/lib/ocf");
     }
     let mut lines = Vec::new();
     for line in text.lines().map(str::trim_end).filter(|line| !line.is_empty()) {
-        // when a command ran is no part of its answer
+        // Remove times that depend on when the command ran.
         let line = match line.split_once("will take effect until: ") {
             Some((before, _)) => before,
             None => line,
         };
-        // an agent says when it complains
+        // Remove the timestamp from an agent's error message.
         let line = match line.split_once(" ERROR: ") {
             Some((_, complaint)) => complaint,
             None => line,
         };
-        // the agent Dummy tries a file that is named after its process
+        // The `Dummy` agent uses a file name that contains its PID.
         let line = line.split_once("cannot touch ").map_or(line, |(before, _)| before);
         lines.push(line.to_owned());
         if line.starts_with("Usage: pcs ") || line == "Error: Unable to update cib" {
             break;
         }
-        // what a program says while it breaks down is no part of the answer
+        // Reduce a Python traceback to a fixed marker.
         if line.starts_with("Traceback ") {
             lines.pop();
             lines.push("(broke down)".to_owned());
@@ -116,7 +114,7 @@ fn tidy(text: &[u8], path: &Path) -> Vec<String> {
     lines
 }
 
-/// Runs a program with words and looks at what it made of `path`.
+/// Runs a program and captures its outcome, including the resulting file at `path`.
 pub(crate) fn of(
     program: &[&str],
     words: &[String],

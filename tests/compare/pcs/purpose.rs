@@ -1,10 +1,10 @@
-//! What we answer otherwise than others on purpose, as `purpose.txt` and `clustertools.txt` have it, a line each: how a
-//! command begins, and behind `#` why.
+//! Parses the lists of intentional differences in `purpose.txt` and `clustertools.txt`.
 //!
-//! `*` stands for any command. `START: ` before the words means one start file only; behind them, ` > TEXT` means those commands of which ours says
-//! that, and ` < TEXT` those of which the other does.
+//! Each line holds a command prefix and, after `#`, the reason. `*` matches any command. A leading
+//! `START: ` restricts the line to one start file. A trailing ` > TEXT` requires our output to
+//! contain the text, and ` < TEXT` requires the reference's output to contain it.
 
-/// One line of what differs on purpose.
+/// One intentional difference.
 pub(crate) struct Purpose {
     start: Option<&'static str>,
     words: &'static str,
@@ -32,7 +32,8 @@ impl Purpose {
         }
     }
 
-    /// Says whether it is about a command on a start file, of which ours says `mine` and the other `theirs`.
+    /// Returns `true` if this entry covers the command, given our output `mine` and the reference's
+    /// output `theirs`.
     pub(crate) fn fits(&self, start: &str, shown: &str, mine: &str, theirs: &str) -> bool {
         self.start.is_none_or(|only| only == start)
             && (self.words == "*" || shown.starts_with(self.words))

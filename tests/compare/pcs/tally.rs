@@ -1,4 +1,4 @@
-//! What came of an area's commands, told by kinds.
+//! Counts the differences in one area and reports them by kind.
 
 use std::collections::BTreeMap;
 
@@ -7,28 +7,28 @@ use libtest_mimic::Completion;
 use crate::lines::{self, Line};
 use crate::outcome::Outcome;
 
-/// Commands that were compared, and how those differ that do.
+/// The results of the compared commands.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
-    /// All of them.
+    /// The total number of commands.
     pub(crate) count: usize,
-    /// Those that differ for a reason that is written down.
+    /// The number of commands with a known difference.
     known: usize,
-    /// Those of them that leave another exit status or file.
+    /// The number of known differences that affect the exit status or the file.
     known_results: usize,
-    /// Those without a reason that leave another exit status or file.
+    /// The number of unexplained differences that affect the exit status or the file.
     new_results: usize,
     found: BTreeMap<(String, String), Vec<String>>,
 }
 
 impl Tally {
-    /// Notes a command that differs for a reason.
+    /// Records a command with a known difference.
     pub(crate) fn explained(&mut self, ours: &Outcome, other: &Outcome) {
         self.known += 1;
         self.known_results += usize::from(!ours.has_result_of(other));
     }
 
-    /// Notes a command that differs, with what ours says and what the other does.
+    /// Records a command with an unexplained difference.
     pub(crate) fn add(
         &mut self,
         command: &Line,
@@ -41,7 +41,8 @@ impl Tally {
         self.found.entry((kind(mine), kind(theirs))).or_default().push(shown);
     }
 
-    /// Tells what there is, the most frequent kind first; fails if there is any.
+    /// Prints a summary. Returns an error that lists the unexplained differences, most frequent
+    /// first, if there are any.
     pub(crate) fn told(self, area: &str) -> Result<Completion, String> {
         let Self { count, known, known_results, new_results, found } = self;
         let new: usize = found.values().map(Vec::len).sum();
@@ -61,7 +62,8 @@ impl Tally {
     }
 }
 
-/// Quoted words are what the command is about; the kind of a difference is what is said around them.
+/// Removes quoted words from a message, so that messages that differ only in names are grouped
+/// together.
 fn kind(text: &str) -> String {
     let outside = text.split('\'').enumerate().filter(|(n, _)| n % 2 == 0).map(|(_, part)| part);
     outside.collect::<Vec<&str>>().join("_")

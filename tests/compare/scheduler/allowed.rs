@@ -1,12 +1,13 @@
-//! Differences that are changes of Pacemaker since 2.1.5, known by their shape, never by a seed.
+//! Filters out differences that are due to changes in Pacemaker since 2.1.5. They are recognized by
+//! pattern, never by seed.
 //!
-//! Each has the case of Pacemaker's own suite that shows that 3.0.2 does as we do.
+//! Each filter names the case in Pacemaker's test suite that shows that 3.0.2 behaves as we do.
 
 use cib::Element;
 
 use crate::outcome::{Edge, Outcome};
 
-/// Takes out of two outcomes what may differ between them.
+/// Removes the allowed differences from two outcomes.
 pub(crate) fn remove(document: &Element, theirs: &mut Outcome, ours: &mut Outcome) {
     ordered_instances(theirs, ours);
     later_members(document, theirs, ours);
@@ -17,8 +18,8 @@ pub(crate) fn remove(document: &Element, theirs: &mut Outcome, ours: &mut Outcom
     }
 }
 
-/// A group's member that is active while the one before it is not stops before that one starts
-/// (`group-fail`), and what stops after a probe starts after it.
+/// Removes orderings within groups that 2.1.5 lacks. A member's stop or probe precedes the start of
+/// the member before it (`group-fail`).
 fn later_members(document: &Element, theirs: &Outcome, ours: &mut Outcome) {
     for edge in extra(ours, theirs) {
         let Some((first, then)) = Instance::both(&edge) else { continue };
@@ -36,9 +37,11 @@ fn later_members(document: &Element, theirs: &Outcome, ours: &mut Outcome) {
     }
 }
 
-/// With `ordered`, every instance is started after all before it and stopped before them, and so its
-/// probe comes before they are (`order-clone`); 2.1.5 orders neighbours only. It orders those even
-/// after an instance without a node, which comes up later now (`clone-order-16instances`).
+/// Removes the differences in the orderings of `ordered` clones.
+///
+/// We order each instance against all earlier ones, including probes (`order-clone`), whereas 2.1.5
+/// orders only neighbors. 2.1.5 also orders neighbors that have no node
+/// (`clone-order-16instances`).
 fn ordered_instances(theirs: &mut Outcome, ours: &mut Outcome) {
     for edge in extra(ours, theirs) {
         if let Some((first, then)) = Instance::both(&edge)
@@ -59,15 +62,17 @@ fn ordered_instances(theirs: &mut Outcome, ours: &mut Outcome) {
     }
 }
 
-/// Orderings that only the first of two outcomes has.
+/// Returns the orderings that are in `here` but not in `there`.
 fn extra(here: &Outcome, there: &Outcome) -> Vec<Edge> {
     let known: Vec<Edge> = there.edges().collect();
     here.edges().filter(|edge| !known.contains(edge)).collect()
 }
 
-/// Tells whether a line tells a score on a node that can take nothing, in a document whose locations
-/// have rules: 2.1.5 adds a rule's score to what the node itself has there, minus infinity, in some
-/// cases (`boolean-op=or`, `score-attribute`). It changes no plan.
+/// Returns `true` if `line` is a score on an unavailable node and the CIB has constraints with
+/// rules.
+///
+/// With `boolean-op=or` or `score-attribute`, 2.1.5 adds the rule's score to the node's own
+/// `-INFINITY`. This never changes the plan.
 fn score_of_unusable(document: &Element, line: &str) -> bool {
     let Some((_, node)) = line.rsplit_once(" score on ") else { return false };
     let Some((node, _)) = node.split_once(':') else { return false };
@@ -85,10 +90,11 @@ fn score_of_unusable(document: &Element, line: &str) -> bool {
     ruled && !usable
 }
 
-/// What an action on an instance is about.
+/// A parsed action on a clone instance.
 struct Instance<'a> {
     resource: &'a str,
-    /// An instance that is known to a node goes by the resource's name.
+    /// The instance number. It is `None` for an instance that has a history, which uses the plain
+    /// resource name.
     number: Option<usize>,
     task: &'a str,
 }
@@ -98,7 +104,7 @@ impl<'a> Instance<'a> {
         Some((Self::of(&edge.first)?, Self::of(&edge.then)?))
     }
 
-    /// Reads `RESOURCE:NUMBER_TASK_0 NODE`; what a group does has no node.
+    /// Parses `RESOURCE:NUMBER_TASK_0 NODE`. The actions of a group have no node.
     fn of(action: &'a str) -> Option<Self> {
         let key = action.split(' ').next()?;
         let (name, task) = key.strip_suffix("_0")?.rsplit_once('_')?;
@@ -109,7 +115,8 @@ impl<'a> Instance<'a> {
         Some(Self { resource, number, task })
     }
 
-    /// Tells whether this comes after another instance's turn.
+    /// Returns `true` if `first` and this action form an ordering between instances of the same
+    /// clone.
     fn follows(&self, first: &Self) -> bool {
         let numbered = self.number.is_some() || first.number.is_some();
         let turn = match (first.task, self.task) {

@@ -1,8 +1,8 @@
-//! Cases of Pacemaker's own suite, altered at random: a constraint less, a failure more, a node in
-//! standby. They hold features together that made documents hardly ever have at once.
+//! Randomly mutates cases from Pacemaker's test suite, for example by removing a constraint or
+//! adding a failure. These cases combine features that generated CIBs rarely do.
 //!
-//! They come from the scheduler corpus beside the checkout (`Cases::find`); where that is missing there is
-//! nothing to alter. A case that the other program plans otherwise as it stands belongs to a change since then, and is left out.
+//! The cases come from the scheduler corpus next to the checkout (`Cases::find`). A case is skipped
+//! if the reference program plans it differently even without mutations.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use crate::dice::Dice;
 use crate::draft::NOW;
 use crate::{altered_configuration, altered_status, crossed};
 
-/// One way to alter a document; tells whether there was anything to alter.
+/// A mutation of a CIB. Returns `false` if it does not apply.
 type Change = fn(&mut Element, &mut Dice) -> bool;
 
 const CHANGES: &[Change] = &[
@@ -68,14 +68,14 @@ const CHANGES: &[Change] = &[
     altered_status::migration,
 ];
 
-/// The cases there are, and which of them can be compared.
+/// The available cases, with a cache of which ones can be compared.
 pub(crate) struct Cases {
     paths: Vec<PathBuf>,
     comparable: BTreeMap<usize, bool>,
 }
 
 impl Cases {
-    /// Finds the cases; the reason if there are none.
+    /// Lists the cases. Returns an error if the corpus is missing.
     pub(crate) fn find() -> Result<Self, String> {
         let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/scheduler/cases");
         let entries = std::fs::read_dir(&directory)
@@ -88,7 +88,8 @@ impl Cases {
         Ok(Self { paths, comparable: BTreeMap::new() })
     }
 
-    /// The altered case of a seed; `same` tells whether a case can be compared as it stands.
+    /// Returns the mutated case for `seed`. `same` must return `true` if both programs agree on an
+    /// unmodified case.
     pub(crate) fn document(
         &mut self,
         seed: u64,
@@ -99,7 +100,7 @@ impl Cases {
         Some(change_some(document, &mut dice))
     }
 
-    /// Two cases as one cluster, altered.
+    /// Merges two cases into one cluster and mutates the result.
     pub(crate) fn crossed(
         &mut self,
         seed: u64,
@@ -116,7 +117,7 @@ impl Cases {
         None
     }
 
-    /// Any case that can be compared.
+    /// Returns a random case on which both programs agree.
     fn comparable(&mut self, dice: &mut Dice, same: &dyn Fn(&Element) -> bool) -> Option<Element> {
         for _ in 0..CASES_TRIED {
             let number = dice.below(self.paths.len());
@@ -129,24 +130,24 @@ impl Cases {
     }
 }
 
-/// Cases that are looked at for one that can be compared.
+/// The maximum number of attempts to find a comparable case.
 const CASES_TRIED: usize = 20;
 
-/// What options were called in 2.1.5.
+/// Pairs of a current option name and its name in 2.1.5.
 const OLDER_NAMES: &[(&str, &str)] = &[
     ("fencing-enabled", "stonith-enabled"),
     ("fencing-action", "stonith-action"),
     ("fencing-timeout", "stonith-timeout"),
 ];
 
-/// Reads a case, for the moment at which all documents are planned.
+/// Reads a case and normalizes it so that both programs can plan it at a fixed time.
 fn read(path: &Path) -> Option<Element> {
     let mut document = cib::parse(&std::fs::read_to_string(path).ok()?).ok()?;
     if document.get("execution-date").is_none() {
         document.set("execution-date", NOW.to_string());
     }
     document.set("validate-with", "none");
-    // (fail counts of an older one have other names)
+    // Older feature sets use different names for fail count attributes.
     document.set("crm_feature_set", "3.16.1");
     let options = document.at_mut(&["configuration", "crm_config"])?;
     for pair in options.children_mut().flat_map(Element::children_mut) {
@@ -155,7 +156,7 @@ fn read(path: &Path) -> Option<Element> {
             pair.set("name", older);
         }
     }
-    // its default depends on how Pacemaker was built
+    // Set `concurrent-fencing` explicitly, because its default depends on how Pacemaker was built.
     let said = options.descendants().any(|pair| pair.get("name") == Some("concurrent-fencing"));
     if !said {
         let set = options.child_or_insert("cluster_property_set");
@@ -164,11 +165,11 @@ fn read(path: &Path) -> Option<Element> {
     Some(document)
 }
 
-/// Makes one to three changes.
+/// Applies one to three random mutations.
 fn change_some(mut document: Element, dice: &mut Dice) -> Element {
     let wanted = dice.between(1, 3);
     let mut done = 0;
-    // (what a change finds nothing for is thrown again)
+    // Retry, because a mutation may not apply to this CIB.
     for _ in 0..10 * wanted {
         if done < wanted && dice.pick(CHANGES)(&mut document, dice) {
             done += 1;
@@ -177,7 +178,8 @@ fn change_some(mut document: Element, dice: &mut Dice) -> Element {
     document
 }
 
-/// Changes one of the elements below `at` that `fits`; tells whether there is one.
+/// Applies `change` to a random element below `at` that satisfies `fits`. Returns `false` if there
+/// is none.
 pub(crate) fn change_one(
     document: &mut Element,
     at: &[&str],
@@ -214,7 +216,7 @@ fn nth<'a>(
     element.children_mut().find_map(|child| nth(child, fits, left))
 }
 
-/// Removes one of the children, of whatever is below `at`, that `fits`.
+/// Removes a random element below `at` that satisfies `fits`.
 pub(crate) fn remove_one(
     document: &mut Element,
     at: &[&str],
@@ -258,7 +260,7 @@ fn without_resource_history(document: &mut Element, dice: &mut Dice) -> bool {
     remove_one(document, STATUS, |element| element.name() == "lrm_resource", dice)
 }
 
-/// A resource that constraints don't name is taken out; its history stays.
+/// Removes a resource that no constraint or tag refers to, and keeps its history.
 fn without_resource(document: &mut Element, dice: &mut Dice) -> bool {
     let mut named: Vec<String> = Vec::new();
     for section in [CONSTRAINTS, TAGS] {
@@ -386,7 +388,8 @@ fn other_meta(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// Gives a set a pair, in place of one of the same name, however it is written.
+/// Sets an `nvpair`, replacing any with the same name. Hyphens and underscores in names are
+/// equivalent.
 pub(crate) fn set_pair(set: &mut Element, id: &str, name: &str, value: &str) {
     let plain = |text: &str| text.replace('_', "-");
     set.retain_children(|pair| pair.get("name").map(plain) != Some(plain(name)));
@@ -455,7 +458,7 @@ fn node_leaves(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// Ids of what constraints may name: whatever is in nothing else.
+/// Returns the IDs of the top-level resources.
 pub(crate) fn tops(document: &Element) -> Vec<String> {
     let resources = document.at(RESOURCES);
     let tops = resources.into_iter().flat_map(Element::children).filter(|one| is_resource(one));
@@ -529,7 +532,7 @@ fn other_failure_policy(document: &mut Element, dice: &mut Dice) -> bool {
     )
 }
 
-/// Ids of all primitives.
+/// Returns the IDs of all primitives.
 pub(crate) fn primitives(document: &Element) -> Vec<String> {
     document
         .at(RESOURCES)
@@ -576,9 +579,9 @@ fn other_order_of_resources(document: &mut Element, dice: &mut Dice) -> bool {
     one != other
 }
 
-/// A primitive that stands alone becomes a clone, under its own name; constraints follow the clone.
+/// Wraps a top-level primitive in a clone and points its constraints at the clone.
 fn resource_cloned(document: &mut Element, dice: &mut Dice) -> bool {
-    // what was under way between nodes could not have been a clone
+    // Skip CIBs with a migration in their history, because clones do not migrate.
     let moved =
         |element: &Element| element.get("operation").is_some_and(|o| o.starts_with("migrate"));
     if document.at(STATUS).is_some_and(|status| status.descendants().any(moved)) {

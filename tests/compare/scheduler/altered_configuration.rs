@@ -1,4 +1,4 @@
-//! Alterations of a case's configuration: other shapes of its constraints, other kinds of resources.
+//! Mutations of a case's configuration section.
 
 use cib::Element;
 
@@ -8,7 +8,7 @@ use crate::altered::{
 };
 use crate::dice::Dice;
 
-/// An order or a colocation of two becomes one of sets, maybe with a third resource.
+/// Converts an order or colocation constraint to resource sets, possibly adding a third resource.
 pub(crate) fn constraint_of_sets(document: &mut Element, dice: &mut Dice) -> bool {
     let names = tops(document);
     let pair = |one: &Element| {
@@ -49,7 +49,7 @@ pub(crate) fn constraint_of_sets(document: &mut Element, dice: &mut Dice) -> boo
     })
 }
 
-/// A constraint says something more about its kind.
+/// Sets a random option on a constraint, such as `kind` or `symmetrical`.
 pub(crate) fn other_kind(document: &mut Element, dice: &mut Dice) -> bool {
     let both =
         |one: &Element| matches!(one.name(), "rsc_order" | "rsc_colocation" | "rsc_location");
@@ -72,7 +72,7 @@ pub(crate) fn other_kind(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// A constraint is about a role of what can be promoted.
+/// Makes a constraint refer to a role of a promotable resource.
 pub(crate) fn about_a_role(document: &mut Element, dice: &mut Dice) -> bool {
     let promotable: Vec<String> = document
         .at(RESOURCES)
@@ -104,7 +104,8 @@ pub(crate) fn about_a_role(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// A primitive that stands alone becomes a group, maybe with its neighbour; constraints follow it.
+/// Wraps a top-level primitive, and possibly the next one, in a group. Its constraints then refer
+/// to the group.
 pub(crate) fn resource_grouped(document: &mut Element, dice: &mut Dice) -> bool {
     let plain = |one: &Element| {
         one.name() == "primitive"
@@ -122,7 +123,7 @@ pub(crate) fn resource_grouped(document: &mut Element, dice: &mut Dice) -> bool 
     })
 }
 
-/// A group becomes a clone; constraints follow it.
+/// Wraps a group in a clone. Its constraints then refer to the clone.
 pub(crate) fn group_cloned(document: &mut Element, dice: &mut Dice) -> bool {
     let plain = |one: &Element| one.name() == "group";
     wrap(document, dice, plain, |resources, at| {
@@ -131,7 +132,7 @@ pub(crate) fn group_cloned(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// Puts one of the uppermost resources into another; constraints then name that one.
+/// Wraps a random top-level resource in a new parent, and points its constraints at that parent.
 fn wrap(
     document: &mut Element,
     dice: &mut Dice,
@@ -158,7 +159,7 @@ fn wrap(
     true
 }
 
-/// A resource needs a ticket.
+/// Adds a ticket constraint.
 pub(crate) fn with_ticket(document: &mut Element, dice: &mut Dice) -> bool {
     let names = tops(document);
     if names.is_empty() {
@@ -181,7 +182,7 @@ pub(crate) fn with_ticket(document: &mut Element, dice: &mut Dice) -> bool {
     constrain(document, ticket)
 }
 
-/// Nodes have a capacity, and resources take of it.
+/// Adds utilization attributes to nodes and resources, and sets a placement strategy.
 pub(crate) fn with_utilization(document: &mut Element, dice: &mut Dice) -> bool {
     let Some(options) = document.at_mut(&["configuration", "crm_config"]) else { return false };
     let strategy = dice.word(&["utilization", "minimal", "balanced"]);
@@ -211,7 +212,7 @@ pub(crate) fn with_utilization(document: &mut Element, dice: &mut Dice) -> bool 
     true
 }
 
-/// A resource is a machine that takes resources itself.
+/// Turns a primitive into a guest node.
 pub(crate) fn guest_made(document: &mut Element, dice: &mut Dice) -> bool {
     let plain = |one: &Element| {
         one.name() == "primitive"
@@ -234,7 +235,7 @@ pub(crate) fn guest_made(document: &mut Element, dice: &mut Dice) -> bool {
     true
 }
 
-/// There is one more node, at the end of a connection.
+/// Adds a remote node.
 pub(crate) fn remote_made(document: &mut Element, dice: &mut Dice) -> bool {
     let Some(resources) = document.at_mut(RESOURCES) else { return false };
     if resources.children().any(|one| one.id() == Some("faraway")) {
@@ -292,7 +293,7 @@ pub(crate) fn remote_made(document: &mut Element, dice: &mut Dice) -> bool {
     true
 }
 
-/// One more operation is configured.
+/// Adds an operation to a primitive.
 pub(crate) fn operation_added(document: &mut Element, dice: &mut Dice) -> bool {
     let fits =
         |element: &Element| element.name() == "primitive" && element.get("template").is_none();
@@ -327,7 +328,7 @@ pub(crate) fn operation_added(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// A node is configured no more; its status stays.
+/// Removes a node from the configuration and keeps its status.
 pub(crate) fn node_removed(document: &mut Element, dice: &mut Dice) -> bool {
     if node_names(document).len() < 2 {
         return false;
@@ -336,7 +337,7 @@ pub(crate) fn node_removed(document: &mut Element, dice: &mut Dice) -> bool {
     remove_one(document, nodes, |one| one.name() == "node", dice)
 }
 
-/// A primitive is configured no more, whatever names it or holds it; its history stays.
+/// Removes a top-level primitive, and keeps its history and all references to it.
 pub(crate) fn primitive_removed(document: &mut Element, dice: &mut Dice) -> bool {
     let Some(resources) = document.at_mut(RESOURCES) else { return false };
     let plain = |one: &Element| one.name() == "primitive";
@@ -353,7 +354,7 @@ pub(crate) fn primitive_removed(document: &mut Element, dice: &mut Dice) -> bool
     true
 }
 
-/// One more location, by a rule.
+/// Adds a location constraint with a rule.
 pub(crate) fn location_by_rule(document: &mut Element, dice: &mut Dice) -> bool {
     let (names, nodes) = (tops(document), node_names(document));
     if names.is_empty() || nodes.is_empty() {
@@ -385,7 +386,7 @@ pub(crate) fn location_by_rule(document: &mut Element, dice: &mut Dice) -> bool 
     constrain(document, location)
 }
 
-/// A colocation of two by an attribute of their nodes.
+/// Adds a colocation constraint with a `node-attribute`.
 pub(crate) fn colocation_by_attribute(document: &mut Element, dice: &mut Dice) -> bool {
     let Some((dependent, primary)) = two(document, dice) else { return false };
     let nodes = document.at_mut(&["configuration", "nodes"]);
@@ -405,7 +406,7 @@ pub(crate) fn colocation_by_attribute(document: &mut Element, dice: &mut Dice) -
     constrain(document, colocation)
 }
 
-/// Nodes' health matters.
+/// Sets a node health strategy and a health attribute.
 pub(crate) fn with_health(document: &mut Element, dice: &mut Dice) -> bool {
     let Some(options) = document.at_mut(&["configuration", "crm_config"]) else { return false };
     let set = options.child_or_insert("cluster_property_set");
@@ -425,7 +426,7 @@ pub(crate) fn with_health(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// Resources, or operations, have a default.
+/// Adds a resource or operation default.
 pub(crate) fn with_defaults(document: &mut Element, dice: &mut Dice) -> bool {
     let (section, name, value) = *dice.pick(&[
         ("rsc_defaults", "resource-stickiness", "100"),
@@ -450,7 +451,7 @@ pub(crate) fn with_defaults(document: &mut Element, dice: &mut Dice) -> bool {
     true
 }
 
-/// A meta-attribute of a primitive inside of something.
+/// Sets a meta attribute on a nested primitive.
 pub(crate) fn member_option(document: &mut Element, dice: &mut Dice) -> bool {
     let all = primitives(document);
     let (name, value) = *dice.pick(&[

@@ -1,4 +1,4 @@
-//! Alterations of a case's status: what came to pass on its nodes, and how it was written down.
+//! Mutations of a case's status section.
 
 use std::collections::BTreeSet;
 
@@ -16,13 +16,13 @@ fn is_history(element: &Element) -> bool {
     element.name() == "lrm_resource" && element.children().next().is_some()
 }
 
-/// The history of something has also been recorded on another node: it may be active on both.
+/// Copies a resource's history to another node, so that it may be active on both.
 pub(crate) fn active_elsewhere(document: &mut Element, dice: &mut Dice) -> bool {
     let Some(history) = some_history(document, dice) else { return false };
     put_history(document, dice, history)
 }
 
-/// The history of something is another node's.
+/// Moves a resource's history to another node.
 pub(crate) fn has_moved(document: &mut Element, dice: &mut Dice) -> bool {
     let Some(history) = some_history(document, dice) else { return false };
     if let Some(status) = document.at_mut(STATUS) {
@@ -52,7 +52,7 @@ fn put_history(document: &mut Element, dice: &mut Dice, history: Element) -> boo
     })
 }
 
-/// A node is on its way into the cluster, or out of it.
+/// Puts a node into a joining or leaving state.
 pub(crate) fn node_between(document: &mut Element, dice: &mut Dice) -> bool {
     change_one(document, STATUS, is_state, dice, |state, dice| {
         let (ccm, daemon, join, expected) = *dice.pick(&[
@@ -71,7 +71,7 @@ pub(crate) fn node_between(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// Nothing was ever heard of a node.
+/// Removes a node's `node_state`, as if the node had never been seen.
 pub(crate) fn node_unseen(document: &mut Element, dice: &mut Dice) -> bool {
     let Some(status) = document.at_mut(STATUS) else { return false };
     let count = status.children().filter(|state| is_state(state)).count();
@@ -87,7 +87,7 @@ pub(crate) fn node_unseen(document: &mut Element, dice: &mut Dice) -> bool {
     true
 }
 
-/// A result is written down oddly.
+/// Removes or corrupts an attribute of an operation result.
 pub(crate) fn odd_result(document: &mut Element, dice: &mut Dice) -> bool {
     change_one(document, STATUS, is_result, dice, |result, dice| match dice.below(4) {
         0 => {
@@ -115,7 +115,7 @@ pub(crate) fn odd_result(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// A result is written down twice.
+/// Duplicates an operation result.
 pub(crate) fn result_repeated(document: &mut Element, dice: &mut Dice) -> bool {
     change_one(document, STATUS, is_history, dice, |history, dice| {
         let entries: Vec<Element> = history.children().cloned().collect();
@@ -129,7 +129,7 @@ pub(crate) fn result_repeated(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// What ran was of another agent.
+/// Changes the agent that a history records.
 pub(crate) fn other_agent(document: &mut Element, dice: &mut Dice) -> bool {
     change_one(document, STATUS, is_history, dice, |history, dice| {
         let (name, value) =
@@ -138,7 +138,8 @@ pub(crate) fn other_agent(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// Parameters have changed since: all of them, or such as an agent can take in as it runs.
+/// Changes a result's digests to simulate changed parameters, which require either a restart or a
+/// reload.
 pub(crate) fn other_parameters(document: &mut Element, dice: &mut Dice) -> bool {
     const NEVER: &str = "00000000000000000000000000000000";
     change_one(document, STATUS, is_result, dice, |result, dice| match dice.below(3) {
@@ -146,7 +147,7 @@ pub(crate) fn other_parameters(document: &mut Element, dice: &mut Dice) -> bool 
         1 => {
             result.set("op-digest", NEVER);
             result.set("op-force-restart", " state ");
-            // of no parameters at all
+            // This is the digest of an empty parameter list.
             result.set("op-restart-digest", "f2317cad3d54cec5d7d7aa7d0bf35cf8");
         }
         _ => {
@@ -156,7 +157,7 @@ pub(crate) fn other_parameters(document: &mut Element, dice: &mut Dice) -> bool 
     })
 }
 
-/// Something that no one configures has run somewhere.
+/// Adds the history of an orphaned resource.
 pub(crate) fn removed_resource(document: &mut Element, dice: &mut Dice) -> bool {
     let holds = |element: &Element| element.name() == "lrm_resources";
     change_one(document, STATUS, holds, dice, |holder, dice| {
@@ -192,7 +193,7 @@ pub(crate) fn removed_resource(document: &mut Element, dice: &mut Dice) -> bool 
     })
 }
 
-/// A resource waits for the node that it ran on.
+/// Adds a shutdown lock to a resource.
 pub(crate) fn locked(document: &mut Element, dice: &mut Dice) -> bool {
     let Some(options) = document.at_mut(&["configuration", "crm_config"]) else { return false };
     let set = options.child_or_insert("cluster_property_set");
@@ -205,7 +206,7 @@ pub(crate) fn locked(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// A node has an attribute for the time being.
+/// Adds a transient node attribute.
 pub(crate) fn transient_attribute(document: &mut Element, dice: &mut Dice) -> bool {
     let resources = primitives(document);
     if resources.is_empty() {
@@ -227,7 +228,7 @@ pub(crate) fn transient_attribute(document: &mut Element, dice: &mut Dice) -> bo
     })
 }
 
-/// A live migration went as far as it did.
+/// Adds the history of a partial, failed or completed live migration.
 pub(crate) fn migration(document: &mut Element, dice: &mut Dice) -> bool {
     let names: Vec<String> = document
         .at(STATUS)
@@ -258,7 +259,7 @@ pub(crate) fn migration(document: &mut Element, dice: &mut Dice) -> bool {
             continue;
         }
         let histories = state.child_mut("lrm").and_then(|lrm| lrm.child_mut("lrm_resources"));
-        // (instances don't migrate)
+        // Clone instances do not migrate.
         let plain = |one: &Element| {
             is_history(one) && one.id().is_some_and(|id| !id.contains(':') && !copied.contains(id))
         };

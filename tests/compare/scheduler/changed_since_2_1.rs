@@ -1,9 +1,9 @@
-//! Differences that come from what a document holds: Pacemaker itself has changed since 2.1.5, and we do
-//! as 3.0.2 does.
+//! Explains differences from Pacemaker 2.1.5 in which we follow 3.0.2.
 //!
-//! Each is known by its shape in a document. A difference is of a kind if the smallest document that
-//! shows it has the kind's shape, and shows nothing any more without it; and then the whole document
-//! must show nothing either once it is rid of that shape. Ids of nodes are no shape: with others a document is the same.
+//! Each known kind of difference is triggered by a pattern in the CIB. A difference is explained if
+//! removing that pattern from the minimized CIB makes it disappear. The pattern is then removed
+//! from the full CIB, which is compared again. Differences that depend only on node IDs are
+//! ignored.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,9 +11,9 @@ use cib::Element;
 
 use crate::{Verdict, changed_since_3_0, shrink};
 
-/// A kind of difference.
+/// A known kind of difference.
 pub(crate) struct Kind {
-    /// Takes the shape out of a document; tells whether it was there.
+    /// Removes the triggering pattern from a CIB. Returns `true` if it was present.
     pub(crate) without: fn(&mut Element) -> bool,
 }
 
@@ -39,20 +39,22 @@ const KINDS: &[Kind] = &[
     Kind { without: without_promotion_by_attribute },
 ];
 
-/// The smallest document that differs for no allowed reason.
+/// Returns a minimized CIB with an unexplained difference, or `None` if all differences are
+/// explained.
 pub(crate) fn unexplained(
     mut document: Element,
     newer: bool,
     compare: &mut dyn FnMut(&Element) -> Verdict,
 ) -> Option<Element> {
-    // each round takes the shape of one kind away for good
+    // Each round permanently removes the pattern of one kind.
     let kinds = if newer { changed_since_3_0::KINDS } else { KINDS };
     for _ in 0..=kinds.len() {
         let Verdict::Different(whole) = compare(&document) else { return None };
         if depends_on_ids(&document, compare) {
             return None;
         }
-        // what is left must differ in what the whole does, lest it slide into something else
+        // Require the same differing lines while shrinking, so that the result does not drift to an
+        // unrelated difference.
         let lines: Vec<&str> = whole.lines().filter(|line| line.starts_with("  ")).collect();
         let small = shrink::smallest(document.clone(), &mut |candidate| {
             matches!(compare(candidate), Verdict::Different(what)
@@ -82,18 +84,18 @@ pub(crate) fn remove_results(document: &mut Element, unwanted: impl Fn(&Element)
     changed
 }
 
-/// An operation may find that the resource is active but degraded (190), as 3.0.0 shows; to 2.1.5 that is a failure of
-/// any but a monitor.
+/// Removes degraded results (190) of operations other than monitors. 3.0.0 treats the resource as
+/// active, whereas 2.1.5 treats the result as a failure.
 fn without_degraded_results(document: &mut Element) -> bool {
     remove_results(document, |result| {
         result.get("rc-code") == Some("190") && result.get("operation") != Some("monitor")
     })
 }
 
-/// Only what starts, stops, moves or looks at a resource tells whether it is active, as 3.0.0 shows; to 2.1.5 it is active
-/// after any other operation, too, even after the cancellation of a monitor.
+/// Removes the results of nonstandard operations, such as `cancel`. 3.0.0 ignores them, whereas
+/// 2.1.5 concludes that the resource is active.
 pub(crate) fn without_other_results(document: &mut Element) -> bool {
-    // (both know that the last one says nothing)
+    // Both versions ignore `notify`.
     const ALIKE: [&str; 8] =
         ["start", "stop", "promote", "demote", "monitor", "migrate_to", "migrate_from", "notify"];
     remove_results(document, |result| {
@@ -101,14 +103,14 @@ pub(crate) fn without_other_results(document: &mut Element) -> bool {
     })
 }
 
-/// A cancelled operation tells nothing, as 3.0.0 shows. To 2.1.5 its failure may expire, which has a monitor begin anew
-/// and a fail count cleared.
+/// Removes cancelled operations. 3.0.0 ignores them. In 2.1.5 their failure can expire, which
+/// restarts a monitor and clears a fail count.
 fn without_cancelled_results(document: &mut Element) -> bool {
     remove_results(document, |result| result.get("op-status") == Some("1"))
 }
 
-/// What is inside a promotable bundle has no place where the bundle's colocations leave it none, as 3.0.0 shows;
-/// 2.1.5 asks them for the containers only, unless they name a role of the bundle.
+/// Removes mandatory colocations of promotable bundles that name no role. 3.0.0 also applies them
+/// to the resource inside the bundle, whereas 2.1.5 applies them only to the containers.
 fn without_bundles_that_depend(document: &mut Element) -> bool {
     let is_promotable = |part: &Element| {
         ["promoted-max", "masters"].iter().any(|count| part.get(count).is_some())
@@ -129,8 +131,9 @@ fn without_bundles_that_depend(document: &mut Element) -> bool {
     })
 }
 
-/// A promotion follows an instance on any node with the same value of `node-attribute`
-/// (`promotable-colocation-with-node-attribute`); older versions look only at the same node.
+/// Removes colocations of a promoted role that use `node-attribute`. We accept any node with the
+/// same attribute value (`promotable-colocation-with-node-attribute`), whereas older versions
+/// require the same node.
 pub(crate) fn without_promotion_by_attribute(document: &mut Element) -> bool {
     remove_colocations(document, |colocation| {
         colocation.get("node-attribute").is_some()
@@ -139,8 +142,8 @@ pub(crate) fn without_promotion_by_attribute(document: &mut Element) -> bool {
     })
 }
 
-/// What stops after a start does not stop unless that can happen, whether sets or a simple ordering say so;
-/// 2.1.5 forgets it between sets.
+/// Removes order constraints whose sets have different actions. A stop that is ordered after a
+/// start must be blocked if the start is impossible, but 2.1.5 ignores this between sets.
 fn without_mixed_sets(document: &mut Element) -> bool {
     let Some(constraints) = document.at_mut(&["configuration", "constraints"]) else {
         return false;
@@ -157,8 +160,8 @@ fn without_mixed_sets(document: &mut Element) -> bool {
     changed
 }
 
-/// In a colocation, a template, tag or set without a sequence is about all resources of it that there are, as 3.0.0
-/// shows; 2.1.5 reads no further than to the first that there is not.
+/// Removes references to nonexistent resources from tags and colocation sets. 3.0.0 skips them,
+/// whereas 2.1.5 stops reading at the first one.
 fn without_nobody_in_colocations(document: &mut Element) -> bool {
     let homes = homes(document);
     let is_known = |part: &Element| part.id().is_some_and(|id| homes.contains_key(id));
@@ -189,8 +192,8 @@ fn without_nobody_in_colocations(document: &mut Element) -> bool {
     changed
 }
 
-/// A rule whose score is a node attribute says nothing of a node without that attribute; 2.1.5 bans the
-/// resource from it.
+/// Removes `score-attribute` from rules. We ignore such a rule on a node that lacks the attribute,
+/// whereas 2.1.5 bans the resource from that node.
 fn without_score_attributes(document: &mut Element) -> bool {
     fn remove(element: &mut Element, changed: &mut bool) {
         *changed |= element.unset("score-attribute").is_some();
@@ -202,9 +205,11 @@ fn without_score_attributes(document: &mut Element) -> bool {
     changed
 }
 
-/// Mandatory colocations are applied before optional ones (`pipeline.md`, stage 15), to satisfy as
-/// many as possible; 2.1.5 takes them as they come. The members of a group are with each other by
-/// mandatory colocations.
+/// Removes the optional colocations of resources that also have mandatory ones, including the
+/// implicit ones within groups.
+///
+/// We apply mandatory colocations first (`pipeline.md`, stage 15), whereas 2.1.5 applies all
+/// colocations in the order given.
 fn without_optional_beside_mandatory(document: &mut Element) -> bool {
     let homes = homes(document);
     let mandatory: BTreeSet<String> = colocations(document)
@@ -218,8 +223,8 @@ fn without_optional_beside_mandatory(document: &mut Element) -> bool {
     })
 }
 
-/// What must be with a group stays where it is when the group can't start ("if y can't run on any of
-/// the cluster nodes, x is not allowed to run", Pacemaker Explained); 2.1.5 forgets that for groups.
+/// Removes mandatory colocations that involve groups. If a group cannot start, its dependents must
+/// not run either (see Pacemaker Explained), but 2.1.5 ignores this for groups.
 fn without_dependents_of_groups(document: &mut Element) -> bool {
     let homes = homes(document);
     let groups: BTreeSet<String> = document
@@ -234,19 +239,21 @@ fn without_dependents_of_groups(document: &mut Element) -> bool {
     })
 }
 
-/// Who avoids another may push it away from the only node that is left to itself
-/// (`coloc-negative-group` and `group-anticolocation` of Pacemaker's own cases expect it); with 2.1.5
-/// that one never gives way.
+/// Removes colocations with negative scores. We let a dependent push its primary off the
+/// dependent's only possible node (`coloc-negative-group`, `group-anticolocation`), whereas 2.1.5
+/// never moves the primary.
 fn without_avoidance(document: &mut Element) -> bool {
     remove_colocations(document, |colocation| {
         colocation.get("score").is_some_and(|score| score.starts_with('-'))
     })
 }
 
-/// What is active on a node in maintenance is in maintenance itself, wherever else it may be active
-/// (`shutdown-maintenance-node` shows it so): none of its monitors run, for no role. With 2.1.5 it
-/// is only not managed. A remote node is in maintenance while its connection is not managed, also by
-/// `multiple-active=block`, a guest while what it runs in is not.
+/// Takes all nodes out of maintenance.
+///
+/// We put a resource that is active on such a node into maintenance, which stops all its monitors
+/// (`shutdown-maintenance-node`). 2.1.5 only makes it unmanaged. A remote or guest node is also in
+/// maintenance while its connection or container is unmanaged, including through
+/// `multiple-active=block`.
 fn without_nodes_in_maintenance(document: &mut Element) -> bool {
     let makes_node = |resource: &Element| {
         resource.get("type") == Some("remote")
@@ -275,8 +282,10 @@ fn without_nodes_in_maintenance(document: &mut Element) -> bool {
     changed
 }
 
-/// A member of a group that is active where the one before it is not stops before that one starts
-/// (`group-fail`), which therefore waits for ever if it can't be stopped; 2.1.5 just starts that one.
+/// Removes the history of a group member that is active on a node where the previous member is not.
+///
+/// We stop such a member before starting the previous one (`group-fail`), which blocks the start if
+/// the stop is impossible. 2.1.5 starts the previous member regardless.
 fn without_gaps_in_groups(document: &mut Element) -> bool {
     let groups: Vec<Vec<String>> = document
         .descendants()
@@ -310,8 +319,9 @@ fn without_gaps_in_groups(document: &mut Element) -> bool {
     changed
 }
 
-/// A result of before results had a key is of the operation with its name and interval, however its id
-/// is spelled; 2.1.5 took the id for the key, and so missed what is configured for an instance's.
+/// Adds `operation_key` to results that lack it. We derive the key from the operation's name and
+/// interval. 2.1.5 uses the result's ID instead, and so misses the configured operations of clone
+/// instances.
 fn without_results_of_no_key(document: &mut Element) -> bool {
     let mut changed = false;
     let states = document.child_mut("status").into_iter().flat_map(Element::children_mut);
@@ -329,9 +339,8 @@ fn without_results_of_no_key(document: &mut Element) -> bool {
     changed
 }
 
-/// A rule gives its score to a node for which it holds; 2.1.5 added it to what the node itself has there,
-/// minus infinity for one that is not up or is a bundle's, but only with `boolean-op=or`. In a rule
-/// around it that means the same, and it does not.
+/// Wraps each top-level rule with `boolean-op=or` in an equivalent outer rule. For such a top-level
+/// rule, 2.1.5 adds the node's own score, which is `-INFINITY` for offline and bundle nodes.
 fn without_or_in_front(document: &mut Element) -> bool {
     let constraints = document.at_mut(&["configuration", "constraints"]);
     let locations = constraints.into_iter().flat_map(Element::children_mut);
@@ -351,8 +360,8 @@ fn without_or_in_front(document: &mut Element) -> bool {
     changed
 }
 
-/// Two resources may be ordered by `kind=Serialize` and by another constraint; both hold. 2.1.5 forgets the
-/// second one.
+/// Removes order constraints with `kind=Serialize`. If another constraint orders the same two
+/// resources, we apply both, whereas 2.1.5 ignores the second.
 fn without_serialized_orders(document: &mut Element) -> bool {
     let mut changed = false;
     if let Some(constraints) =
@@ -368,8 +377,8 @@ fn without_serialized_orders(document: &mut Element) -> bool {
     changed
 }
 
-/// Of two results in one history, only one of which names its node, call numbers do not tell the later one.
-/// 2.1.5 compares them all the same.
+/// Removes `on_node` from all results. We do not compare the call IDs of two results if only one of
+/// them names its node, whereas 2.1.5 does.
 fn without_nodes_in_results(document: &mut Element) -> bool {
     fn remove(element: &mut Element, changed: &mut bool) {
         if element.name() == "lrm_rsc_op" {
@@ -382,7 +391,7 @@ fn without_nodes_in_results(document: &mut Element) -> bool {
     changed
 }
 
-/// Tells whether the last thing in a history says that the resource may be active.
+/// Returns `true` if the last entry of a history indicates that the resource may be active.
 fn is_active(history: &Element) -> bool {
     let call = |entry: &&Element| {
         entry.get("call-id").and_then(|id| id.parse::<i64>().ok()).unwrap_or_default()
@@ -393,22 +402,22 @@ fn is_active(history: &Element) -> bool {
     })
 }
 
-/// Of nodes with equal capacity Pacemaker takes the one that comes first in a hash table of their ids,
-/// we the one that comes first by name. With ids that its table has in the order of the names both
-/// decide alike.
+/// Renumbers the nodes so that Pacemaker's hash table order matches their name order. Among nodes
+/// with equal capacity, Pacemaker picks the first in hash order, whereas we pick the first by name.
 pub(crate) fn without_hash_order(document: &mut Element) -> bool {
-    // the order in which it goes through such ids: all orders of three and of four were tried with random documents
+    // This is the order in which Pacemaker iterates these IDs, found by trying all permutations
+    // with random CIBs.
     with_ids(document, ["4", "2", "3", "1"])
 }
 
-/// The same where no node is large enough for all that goes together: of the nodes with most free capacity Pacemaker
-/// prefers the one that comes last in that table.
+/// Renumbers the nodes in reverse hash table order. If no node can hold all colocated resources,
+/// Pacemaker picks the last in hash order among the nodes with the most free capacity.
 pub(crate) fn without_hash_order_of_room(document: &mut Element) -> bool {
     with_ids(document, ["1", "3", "2", "4"])
 }
 
-/// Tells whether both decide alike once the nodes have other ids, which mean nothing to us: the difference is one of
-/// those orders then, or of both.
+/// Returns `true` if some permutation of the node IDs makes both programs agree. The difference is
+/// then due to Pacemaker's hash table order, because our scheduler ignores node IDs.
 fn depends_on_ids(document: &Element, compare: &mut dyn FnMut(&Element) -> Verdict) -> bool {
     const IDS: [&str; 4] = ["1", "2", "3", "4"];
     let nodes =
@@ -427,7 +436,7 @@ fn depends_on_ids(document: &Element, compare: &mut dyn FnMut(&Element) -> Verdi
     })
 }
 
-/// Gives nodes these ids in the order of their names.
+/// Assigns the IDs in `new` to the nodes in name order.
 fn with_ids(document: &mut Element, new: [&str; 4]) -> bool {
     let mut ids: BTreeMap<String, &str> = BTreeMap::new();
     let mut nodes: Vec<(String, String)> = document
@@ -487,7 +496,7 @@ fn is_mandatory(colocation: &Element) -> bool {
     colocation.get("score").is_some_and(|score| score.ends_with("INFINITY"))
 }
 
-/// The uppermost resource that each one is in.
+/// Maps the ID of each resource to the ID of its top-level resource.
 pub(crate) fn homes(document: &Element) -> BTreeMap<String, String> {
     let mut homes = BTreeMap::new();
     let tops = document.at(&["configuration", "resources"]).into_iter().flat_map(Element::children);
@@ -501,7 +510,7 @@ pub(crate) fn homes(document: &Element) -> BTreeMap<String, String> {
     homes
 }
 
-/// The uppermost resources that a colocation names.
+/// Returns the top-level resources that a colocation involves.
 fn participants(colocation: &Element, homes: &BTreeMap<String, String>) -> Vec<String> {
     let named = [colocation.get("rsc"), colocation.get("with-rsc")].into_iter().flatten();
     let listed = colocation
@@ -511,7 +520,7 @@ fn participants(colocation: &Element, homes: &BTreeMap<String, String>) -> Vec<S
     named.chain(listed).map(|id| homes.get(id).map_or(id, String::as_str).to_owned()).collect()
 }
 
-/// Groups of more than one member.
+/// Returns the IDs of the groups that have more than one member.
 fn several_members(document: &Element) -> Vec<String> {
     document
         .descendants()

@@ -1,4 +1,5 @@
-//! Differences from 3.0.0 that come from what a document holds: each is a defect of it, or a safer answer of ours.
+//! Explains differences from Pacemaker 3.0.0. Each is either a bug in 3.0.0 or a case in which we
+//! behave more safely.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +10,7 @@ use crate::changed_since_2_1::{
     without_hash_order_of_room, without_promotion_by_attribute,
 };
 
-/// Differences from 3.0.0.
+/// The known kinds of differences from 3.0.0.
 pub(crate) const KINDS: &[Kind] = &[
     Kind { without: without_results_of_no_node },
     Kind { without: without_degraded_stops },
@@ -17,19 +18,19 @@ pub(crate) const KINDS: &[Kind] = &[
     Kind { without: without_forgotten_colocations },
     Kind { without: without_circles_of_bundles },
     Kind { without: without_promotion_by_attribute },
-    // (last: it changes the ids that rules may ask for)
+    // These must come last, because they change node IDs that rules may refer to.
     Kind { without: without_hash_order },
     Kind { without: without_hash_order_of_room },
 ];
 
-/// Spells a document as 3.0.0 wants it, which no longer knows what its release notes name.
+/// Rewrites a CIB to avoid the features that 3.0.0 has dropped according to its release notes.
 pub(crate) fn renew(document: &mut Element) {
     without_masters(document);
     without_second_rules(document);
     without_dropped_options(document);
 }
 
-/// 3.0.0 no longer knows `masters`, the old name of a bundle's `promoted-max` (its release notes say so).
+/// Renames the bundle attribute `masters`, which 3.0.0 has dropped, to `promoted-max`.
 fn without_masters(document: &mut Element) -> bool {
     let mut changed = false;
     let resources = document.at_mut(&["configuration", "resources"]);
@@ -43,7 +44,7 @@ fn without_masters(document: &mut Element) -> bool {
     changed
 }
 
-/// 3.0.0 no longer knows some options (its release notes name them), which go on working here.
+/// Removes the options that 3.0.0 has dropped but that we still support.
 fn without_dropped_options(document: &mut Element) -> bool {
     const DROPPED: [&str; 2] = ["remove-after-stop", "restart-type"];
     fn remove(element: &mut Element, changed: &mut bool) {
@@ -59,8 +60,8 @@ fn without_dropped_options(document: &mut Element) -> bool {
     changed
 }
 
-/// 3.0.0 sees only the first rule of a location constraint (its release notes say so); each of several rules is
-/// a constraint of its own, as the upgrade of the schema makes them.
+/// Splits a location constraint with several rules into one constraint per rule, as the schema
+/// upgrade does. 3.0.0 evaluates only the first rule.
 fn without_second_rules(document: &mut Element) -> bool {
     let Some(constraints) = document.at_mut(&["configuration", "constraints"]) else {
         return false;
@@ -81,32 +82,34 @@ fn without_second_rules(document: &mut Element) -> bool {
     changed
 }
 
-/// A stop that finds its resource still active, if degraded, has failed, as in 2.1.5. 3.0.0 takes the resource for
-/// stopped, and may start it elsewhere.
+/// Removes stops that returned a degraded result (190). Like 2.1.5, we treat them as failures.
+/// 3.0.0 considers the resource stopped and may start it elsewhere.
 fn without_degraded_stops(document: &mut Element) -> bool {
     remove_results(document, |result| {
         result.get("rc-code") == Some("190") && result.get("operation") == Some("stop")
     })
 }
 
-/// No program ends with a negative exit status. One that is recorded is a failure, as to 2.1.5: the resource may be
-/// active. 3.0.0 passes over such a result.
+/// Removes results with a negative exit status. Like 2.1.5, we treat them as failures after which
+/// the resource may be active. 3.0.0 ignores them.
 fn without_negative_results(document: &mut Element) -> bool {
     remove_results(document, |result| {
-        // (an operation that is not over has none)
+        // A pending operation has no exit status yet.
         let over = result.get("op-status") != Some("-1");
         over && result.get("rc-code").is_some_and(|rc| rc.starts_with('-'))
     })
 }
 
-/// A defect of 3.0.0, and of 3.0.3 (it is the same of every resource with `-VVVVVV`: what 3.0.0 decides depends on how much it
-/// tells): a group's colocations count for its first member (what is with the group: for
-/// its last one). If that one has colocations of its own, the group's first one counts as often as the group has
-/// any, and the others are forgotten, even mandatory ones. What is in a bundle always has some of its own.
+/// Removes the colocations that trigger a bug in 3.0.0 and 3.0.3.
+///
+/// A group's colocations apply to its first member, or to its last member if the group is the
+/// primary. If that member has its own colocations, Pacemaker repeats the group's first colocation
+/// in place of all the others, even mandatory ones. A resource in a bundle always has its own
+/// colocations. With `-VVVVVV`, the bug affects every resource.
 fn without_forgotten_colocations(document: &mut Element) -> bool {
     let by_name = users_of_names(document);
     let named = |colocation: &Element, side: &str| -> Vec<String> {
-        // (what is in sets may be on either side)
+        // A resource in a set may be on either side of the colocation.
         let parts = colocation.descendants().filter(|part| part.name() == "resource_ref");
         let names = colocation.get(side).into_iter().chain(parts.filter_map(Element::id));
         let users =
@@ -131,7 +134,7 @@ fn without_forgotten_colocations(document: &mut Element) -> bool {
             let pairs: Vec<usize> = all.iter().map(others).collect();
             let has_own = whole.name() == "bundle" || !about(member.copied(), side).is_empty();
             if has_own && pairs.iter().sum::<usize>() > 1 {
-                // (the first may stay if it is one colocation, not several by a template, tag or set)
+                // Keep the first colocation, unless a template, tag or set expands it to several.
                 let rest = all.iter().skip(usize::from(pairs[0] == 1));
                 unwanted.extend(rest.filter_map(|one| one.id()).map(str::to_owned));
             }
@@ -140,7 +143,7 @@ fn without_forgotten_colocations(document: &mut Element) -> bool {
     remove_colocations(document, |one| one.id().is_some_and(|id| unwanted.contains(id)))
 }
 
-/// What the names of templates and tags stand for.
+/// Maps each template and tag to the resources that it stands for.
 fn users_of_names(document: &Element) -> BTreeMap<String, Vec<String>> {
     let mut users: BTreeMap<String, Vec<String>> = BTreeMap::new();
     let mut add = |name: Option<&str>, user: Option<&str>| {
@@ -157,8 +160,8 @@ fn users_of_names(document: &Element) -> BTreeMap<String, Vec<String>> {
     users
 }
 
-/// Results name their node, as Pacemaker records them. A defect of 3.0.0: it takes two that do not for results of
-/// one node, and compares the numbers that two nodes gave their calls.
+/// Adds `on_node` to results that lack it. Otherwise 3.0.0 wrongly compares call IDs from different
+/// nodes.
 fn without_results_of_no_node(document: &mut Element) -> bool {
     let mut changed = false;
     let states = document.child_mut("status").into_iter().flat_map(Element::children_mut);
@@ -176,8 +179,8 @@ fn without_results_of_no_node(document: &mut Element) -> bool {
     changed
 }
 
-/// Bundles that follow each other in a circle are placed like other resources that do. 3.0.0 goes round between them, and
-/// starts none of them or more replicas on a host than there may be (`bundle-colocated-in-a-circle`).
+/// Removes colocation cycles that involve bundles. We place such bundles like other resources.
+/// 3.0.0 starts none of them, or too many replicas on one host (`bundle-colocated-in-a-circle`).
 fn without_circles_of_bundles(document: &mut Element) -> bool {
     let homes = homes(document);
     let home = |id: &str| homes.get(id).cloned().unwrap_or_else(|| id.to_owned());

@@ -1,5 +1,5 @@
-//! Two cases of Pacemaker's own suite as one cluster: what runs in one runs on the nodes of the other,
-//! and something of each depends on something of the other.
+//! Merges two cases from Pacemaker's test suite into one cluster, and adds constraints between
+//! their resources.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,9 +8,10 @@ use cib::Element;
 use crate::altered::{CONSTRAINTS, RESOURCES, STATUS, TAGS, constrain, tops};
 use crate::dice::Dice;
 
-/// Brings a guest's resources, constraints and history to the nodes of a host; none if both use the
-/// same names for different things: also if one has a member that is called like a remote node of the other, which
-/// 3.0.0 then shuts down.
+/// Moves the resources, constraints and history of `guest` onto the nodes of `host`.
+///
+/// Returns `None` if their names clash. This includes a member with the same name as a remote node
+/// of the other case, which 3.0.0 would shut down.
 pub(crate) fn cross(mut host: Element, mut guest: Element, dice: &mut Dice) -> Option<Element> {
     let (here, there) = (members(&host), members(&guest));
     let (named_here, named_there) = (names(&host), names(&guest));
@@ -71,7 +72,7 @@ pub(crate) fn cross(mut host: Element, mut guest: Element, dice: &mut Dice) -> O
     Some(host)
 }
 
-/// What a document gives names to, its members left out.
+/// Returns the names that a CIB defines, except those of cluster members.
 fn names(document: &Element) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for section in [RESOURCES, TAGS] {
@@ -92,7 +93,7 @@ fn names(document: &Element) -> BTreeSet<String> {
     names
 }
 
-/// Names of the nodes that are members of the cluster.
+/// Returns the names of the cluster members.
 fn members(document: &Element) -> Vec<String> {
     let nodes = document.at(&["configuration", "nodes"]).into_iter().flat_map(Element::children);
     let plain = |node: &&Element| matches!(node.get("type"), None | Some("member" | "normal"));
@@ -113,7 +114,8 @@ fn rename_nodes(element: &mut Element, moved: &BTreeMap<&str, &str>) {
     }
 }
 
-/// Attributes and capacity of a guest's node go to the host's node; a node of a new name is new.
+/// Copies the attributes and utilization of `node` to the node of the same name in `host`. An
+/// unknown remote node is added.
 fn bring_node(host: &mut Element, node: &Element) {
     let Some(nodes) = host.at_mut(&["configuration", "nodes"]) else { return };
     let known = nodes.children_mut().find(|known| known.get("uname") == node.get("uname"));
@@ -134,7 +136,7 @@ fn bring_node(host: &mut Element, node: &Element) {
     }
 }
 
-/// What has run on a guest's node has run on the host's node.
+/// Copies the history in `state` to the node of the same name in `host`.
 fn bring_state(host: &mut Element, state: &Element) {
     let Some(status) = host.at_mut(STATUS) else { return };
     if state.name() == "tickets" {

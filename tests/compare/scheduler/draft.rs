@@ -1,4 +1,4 @@
-//! A document in the making: features add to it, one after the other.
+//! A CIB under construction, to which the generators add features one by one.
 
 use std::collections::BTreeMap;
 
@@ -6,35 +6,38 @@ use cib::Element;
 
 use crate::made_bundles::Bundle;
 
-/// The moment at which all documents are planned: 2026-01-01 00:00 UTC.
+/// The time at which all CIBs are planned: 2026-01-01 00:00 UTC.
 pub(crate) const NOW: i64 = 1_767_225_600;
 
-/// Something that histories are about.
+/// A primitive for which operation histories are generated.
 #[derive(Clone, Debug)]
 pub(crate) struct Leaf {
     /// The primitive's id.
     pub(crate) id: String,
-    /// `Dummy`, `Stateful`, `remote`, a fence agent, or what a bundle makes.
+    /// The agent type: `Dummy`, `Stateful`, `remote`, a fence agent, or that of a bundle's implicit
+    /// resource.
     pub(crate) kind: &'static str,
-    /// On how many nodes it may be active at once; 1 unless it is cloned.
+    /// The number of nodes on which the primitive may be active at once. It is 1 unless the
+    /// primitive is cloned.
     pub(crate) copies: usize,
-    /// Cloned, with instances that are told apart.
+    /// `true` if the primitive is in a globally unique clone.
     pub(crate) unique: bool,
-    /// In a promotable clone.
+    /// `true` if the primitive is in a promotable clone.
     pub(crate) promotable: bool,
-    /// The group member before it: it is active where that is.
+    /// The previous member of the same group.
     pub(crate) follows: Option<String>,
-    /// It may have been under way to another node.
+    /// `true` if the history may contain a live migration.
     pub(crate) migratable: bool,
-    /// Runs on members only: connections of remote nodes, what guests run in, fence devices.
+    /// `true` if the primitive runs only on cluster members, as do remote connections, guest
+    /// containers and fence devices.
     pub(crate) members_only: bool,
-    /// Made by a bundle: its parameters are not known here.
+    /// `true` for a bundle's implicit resource, whose parameters the generator does not know.
     pub(crate) implied: bool,
-    /// Intervals of its monitors in seconds, with the role of each.
+    /// The interval in seconds and the role of each monitor.
     pub(crate) monitors: Vec<(u64, Option<&'static str>)>,
 }
 
-/// The parts of a document.
+/// The parts of a CIB under construction.
 #[derive(Debug, Default)]
 pub(crate) struct Draft {
     pub(crate) nodes: Vec<String>,
@@ -44,7 +47,7 @@ pub(crate) struct Draft {
     pub(crate) containers: Vec<String>,
     pub(crate) bundles: Vec<Bundle>,
     pub(crate) properties: BTreeMap<String, String>,
-    /// Attributes, and capacities, of nodes.
+    /// The attributes of each node.
     pub(crate) attributes: BTreeMap<String, BTreeMap<String, String>>,
     pub(crate) capacities: BTreeMap<String, BTreeMap<String, String>>,
     pub(crate) resources: Vec<Element>,
@@ -52,7 +55,7 @@ pub(crate) struct Draft {
     pub(crate) constraints: Vec<Element>,
     pub(crate) tags: Vec<Element>,
     pub(crate) defaults: BTreeMap<String, String>,
-    /// Further sets of defaults, of resources and of operations.
+    /// Additional sets of resource defaults.
     pub(crate) default_sets: Vec<Element>,
     pub(crate) operation_default_sets: Vec<Element>,
     /// One `node_state` for each node that was ever seen.
@@ -61,13 +64,13 @@ pub(crate) struct Draft {
     pub(crate) without_quorum: bool,
 }
 
-/// A set of name/value pairs.
+/// Builds a set of name/value pairs.
 pub(crate) fn pairs(set: &str, id: &str, values: &BTreeMap<String, String>) -> Element {
     let mut element = Element::new(set).with("id", id);
     for (name, value) in values {
         element.push(
             Element::new("nvpair")
-                // (a `#` may be in no id)
+                // IDs must not contain `#`.
                 .with("id", format!("{id}-{name}").replace('#', "."))
                 .with("name", name.as_str())
                 .with("value", value.as_str()),
@@ -77,7 +80,7 @@ pub(crate) fn pairs(set: &str, id: &str, values: &BTreeMap<String, String>) -> E
 }
 
 impl Draft {
-    /// Ids of all resources that constraints may name.
+    /// Returns the IDs of the top-level resources, without templates.
     pub(crate) fn names(&self) -> Vec<String> {
         self.resources
             .iter()
@@ -87,12 +90,12 @@ impl Draft {
             .collect()
     }
 
-    /// Sets a meta-attribute of a resource, wherever it is.
+    /// Sets a meta attribute of a resource at any nesting level.
     pub(crate) fn set_meta(&mut self, resource: &str, name: &str, value: &str) {
         self.set_pair(resource, "meta_attributes", "meta", name, value);
     }
 
-    /// Sets what a resource takes of its node's capacity.
+    /// Sets a utilization attribute of a resource.
     pub(crate) fn set_utilization(&mut self, resource: &str, name: &str, value: &str) {
         self.set_pair(resource, "utilization", "use", name, value);
     }
@@ -102,7 +105,7 @@ impl Draft {
         self.set_pair(resource, "instance_attributes", "params", name, value);
     }
 
-    /// A resource, wherever it is.
+    /// Finds a resource at any nesting level.
     pub(crate) fn find_resource_mut(&mut self, resource: &str) -> Option<&mut Element> {
         self.resources.iter_mut().find_map(|top| {
             if top.id() == Some(resource) { Some(top) } else { top.find_id_mut(resource) }
@@ -130,7 +133,7 @@ impl Draft {
         }
     }
 
-    /// Puts the document together.
+    /// Assembles the CIB.
     pub(crate) fn document(&self) -> Element {
         let mut configuration = Element::new("configuration");
         configuration.push(Element::new("crm_config").with_child(pairs(

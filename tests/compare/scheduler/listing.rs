@@ -1,12 +1,12 @@
-//! Differences between two lists of resources that are changes of Pacemaker since 2.1.5.
+//! Filters out differences in resource lists that are due to changes in Pacemaker since 2.1.5.
 //!
-//! What is unmanaged (or blocked by a failure) stays where it is when its node goes. 2.1.5 forgets where for the group,
-//! clone or bundle that holds it: it leaves a whole that is active nowhere else out of the list, and tells a clone's
-//! instance as missing there. So does 3.0.0. 3.0.2 lists both (`stop-failure-no-fencing`).
+//! An unmanaged or blocked resource stays on its node when that node goes offline. 2.1.5 and 3.0.0
+//! then omit its group, clone or bundle if that is active nowhere else, and list a clone instance
+//! as stopped there. 3.0.2 lists both, as we do (`stop-failure-no-fencing`).
 
 use std::collections::BTreeSet;
 
-/// Takes out of two reports what may differ between their lists.
+/// Removes the allowed differences from the resource lists of two reports.
 pub(crate) fn remove_allowed(theirs: &mut Vec<String>, ours: &mut Vec<String>) {
     let (mut listed, mut lists) = (Vec::new(), sections(ours).into_iter());
     for theirs in sections(theirs) {
@@ -18,10 +18,10 @@ pub(crate) fn remove_allowed(theirs: &mut Vec<String>, ours: &mut Vec<String>) {
     replace(ours, our_lists);
 }
 
-/// A resource of the top with what is in it.
+/// The lines of a top-level resource and its children.
 type Block = Vec<String>;
 
-/// One list of resources, with the nodes that are on when it is told.
+/// One resource list, with the nodes that are online at that point of the report.
 struct Section {
     on: BTreeSet<String>,
     blocks: Vec<Block>,
@@ -30,7 +30,7 @@ struct Section {
 const TITLE: &str = "  * Full List of Resources:";
 const NONE: &str = "    * No resources";
 
-/// Whether a line belongs to a list of resources.
+/// Returns `true` if a line is indented like a list entry.
 fn is_inside(line: &str) -> bool {
     line.starts_with("    ")
 }
@@ -57,7 +57,7 @@ fn sections(report: &[String]) -> Vec<Section> {
     sections
 }
 
-/// Puts lists in the place of those that a report has.
+/// Replaces the resource lists in a report.
 fn replace(report: &mut Vec<String>, lists: Vec<Vec<Block>>) {
     let mut lists = lists.into_iter();
     let mut inside = false;
@@ -97,8 +97,8 @@ fn without_allowed(theirs: Section, ours: Section) -> (Vec<Block>, Vec<Block>) {
     (theirs, ours)
 }
 
-/// Takes the groups of a clone out of our list that the other one tells as missing on nodes that are off; returns those
-/// nodes.
+/// Removes from our list the cloned groups that remain on offline nodes and that the reference
+/// omits. Returns those nodes.
 fn take_groups_left_behind(
     ours: &mut Block,
     theirs: &[String],
@@ -122,7 +122,7 @@ fn take_groups_left_behind(
     nodes
 }
 
-/// Whether all of a group, clone or bundle that is active is left behind on nodes that are off.
+/// Returns `true` if all active parts of a group, clone or bundle remain on offline nodes.
 fn is_left_behind(block: &[String], on: &BTreeSet<String>) -> bool {
     let lists = ["* Started: [", "* Promoted: [", "* Unpromoted: ["];
     let active = |line: &&String| {
@@ -130,37 +130,37 @@ fn is_left_behind(block: &[String], on: &BTreeSet<String>) -> bool {
         let runs = state(line).is_some_and(|state| roles.iter().any(|role| state.contains(role)));
         runs || place(line).is_some() || lists.iter().any(|list| line.contains(list))
     };
-    // (what is in a container whose host is not known is nowhere)
+    // A resource in a container with an unknown host has no node.
     let nowhere = |line: &str| stays(line) && place(line).is_none();
     let mut lines = block.iter().skip(1).filter(active).peekable();
     lines.peek().is_some() && lines.all(|line| left_behind(line, on).is_some() || nowhere(line))
 }
 
-/// What a primitive's line tells after its agent: ` STATE NODE (FLAGS)`.
+/// Returns the part of a primitive's line after the agent: ` STATE NODE (FLAGS)`.
 fn state(line: &str) -> Option<&str> {
     line.rsplit_once("):\t").map(|(_, state)| state)
 }
 
-/// Whether nobody may move what a line is about.
+/// Returns `true` if the line describes an unmanaged or blocked resource.
 fn stays(line: &str) -> bool {
     let flags = line.rsplit_once(" (").map_or("", |(_, flags)| flags);
     ["unmanaged", "blocked"].iter().any(|flag| flags.contains(flag))
 }
 
-/// The node that a primitive's line tells.
+/// Returns the node named in a primitive's line.
 fn place(line: &str) -> Option<&str> {
     let words = state(line)?.trim_start().split(" (").next()?;
     let (_, last) = words.rsplit_once(' ')?;
     (!matches!(last, "Stopped" | "Started" | "Promoted" | "Unpromoted")).then_some(last)
 }
 
-/// The node that is off and that an instance is left on.
+/// Returns the offline node on which an unmanaged or blocked instance remains.
 fn left_behind(line: &str, on: &BTreeSet<String>) -> Option<String> {
     let node = place(line).filter(|_| stays(line))?;
     (!on.contains(node)).then(|| node.to_owned())
 }
 
-/// The nodes that a line of the list of nodes tells as on.
+/// Returns the online nodes in a line of the node list.
 fn nodes_on(line: &str) -> Vec<String> {
     if line.contains("OFFLINE") || line.contains("(offline)") {
         return Vec::new();
@@ -172,7 +172,7 @@ fn nodes_on(line: &str) -> Vec<String> {
     named.map(|(name, _)| name.to_owned()).into_iter().collect()
 }
 
-/// A list of nodes, `* STATE: [ NODES ]`, without some of them.
+/// Removes `nodes` from a line of the form `* STATE: [ NODES ]`.
 fn without(line: &str, nodes: &BTreeSet<String>) -> String {
     let Some((state, names)) = line.split_once("[ ") else { return line.to_owned() };
     let names = names.trim_end_matches(" ]").split(' ');

@@ -1,11 +1,12 @@
-//! What the other program tells of its own decisions: where it says that it went a way which Pacemaker
-//! has left since, the plan is not compared.
+//! Scans the reference program's trace log for behavior that Pacemaker has since changed. If any is
+//! found, the plans are not compared.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
-/// Returns the change that the other program's own words show to matter for a document.
+/// Runs the reference program with tracing, and describes the obsolete behavior that affected this
+/// CIB, if any.
 pub(crate) fn changed_since(
     oracle: &str,
     directory: &Path,
@@ -41,9 +42,11 @@ pub(crate) fn changed_since(
     None
 }
 
-/// Where there was an instance for every node, an instance was told only of such colocations of its
-/// clone as keep apart or must be kept, and of others with it only if they keep apart; since 2.1.6 of
-/// all (`bug-lf-2153`, `clone-fail-block-colocation`).
+/// Detects a clone instance that received only some of its clone's colocations.
+///
+/// Before 2.1.6, if there was an instance for every node, instances got only negative colocations
+/// and mandatory ones in which the clone is the dependent (`bug-lf-2153`,
+/// `clone-fail-block-colocation`).
 fn heeds_some(text: &str) -> bool {
     let mut left_out: BTreeSet<&str> = BTreeSet::new();
     for line in text.lines().filter_map(|line| told(line, "pcmk__new_colocation")) {
@@ -61,7 +64,7 @@ fn heeds_some(text: &str) -> bool {
     let mut clone = "";
     text.lines().any(|line| {
         if let Some(spread) = told(line, "distribute_children") {
-            // "Allocating up to 2 k instances to …"
+            // The line has the form "Allocating up to 2 k instances to …".
             if spread.starts_with("Allocating up to ") {
                 clone = spread.split(' ').nth(4).unwrap_or_default();
             }
@@ -71,8 +74,8 @@ fn heeds_some(text: &str) -> bool {
     })
 }
 
-/// A colocation that kept apart from a role, or in one, was about all who did not have the role
-/// (`bundle-promoted-anticolocation-1`).
+/// Detects an anti-colocation with a role. Older versions also applied it to instances without that
+/// role (`bundle-promoted-anticolocation-1`).
 fn minds_other_roles(text: &str, document: &str) -> bool {
     text.lines().filter_map(|line| told(line, "pcmk__primitive_apply_coloc_score")).any(|line| {
         let Some((_, rest)) = line.split_once(" (") else { return false };
@@ -85,8 +88,8 @@ fn minds_other_roles(text: &str, document: &str) -> bool {
     })
 }
 
-/// All that a resource follows was looked at before anything that follows it; now the mandatory
-/// colocations of both sides go before the optional ones of both (`pipeline.md`, "Assign").
+/// Detects an optional "this with" colocation that was applied before a mandatory "with this" one.
+/// Newer versions apply all mandatory colocations first (`pipeline.md`, "Assign").
 fn with_this_late(text: &str) -> bool {
     let mut optional: BTreeSet<&str> = BTreeSet::new();
     let mut target = "";
@@ -102,7 +105,7 @@ fn with_this_late(text: &str) -> bool {
         if let Some(words) = told(line, "apply_with_this") {
             target = words.split_once(": Incorporating ").map_or("", |(resource, _)| resource);
         }
-        // the first of a chain is the colocation itself
+        // Only the first entry of a chain is the colocation itself.
         merged(line).is_some_and(|factor| {
             let late = factor.abs() >= 1.0 && optional.contains(target);
             target = "";
@@ -111,8 +114,8 @@ fn with_this_late(text: &str) -> bool {
     })
 }
 
-/// The scores of what follows a follower were attenuated by that colocation only
-/// (`coloc-dependee-should-stay`).
+/// Detects a colocation chain in which the scores of an indirect dependent were attenuated by only
+/// one colocation (`coloc-dependee-should-stay`).
 fn attenuates_once(text: &str) -> bool {
     let (mut linked, mut attenuated) = (false, false);
     text.lines().any(|line| {
@@ -129,13 +132,13 @@ fn attenuates_once(text: &str) -> bool {
     })
 }
 
-/// The factor by which scores of others are about to be added.
+/// Returns the attenuation factor from a trace line about merging colocated scores.
 fn merged(line: &str) -> Option<f64> {
     let words = told(line, "init_nongroup_colocated_nodes")?;
     words.rsplit_once(" (at ")?.1.strip_suffix(')')?.parse().ok()
 }
 
-/// A resource that another one avoids stayed where it was even if that other one had no other node
+/// Detects a primary that kept its node although an anti-colocated dependent had no other node
 /// (`group-anticolocation`).
 fn stands_in_the_way(text: &str) -> bool {
     let places = text.lines().filter_map(|line| line.split_once(" allocation score on "));
@@ -153,20 +156,21 @@ fn stands_in_the_way(text: &str) -> bool {
     })
 }
 
-/// What a function of the other program says in a line.
+/// Returns the message of a trace line if `function` logged it.
 fn told<'a>(line: &'a str, function: &str) -> Option<&'a str> {
     let rest = line.strip_prefix('(')?.strip_prefix(function)?.strip_prefix(") \t")?;
     rest.split_once(": ").map(|(_level, words)| words)
 }
 
-/// Where an instance would rather be elsewhere than where it is, it was assigned anew with the scores
-/// that the attempt had left; since 2.1.7 they are put back, and a place is set aside there for another
+/// Detects an instance that was reassigned with the scores left over from a failed attempt to keep
+/// its node. Since 2.1.7, Pacemaker restores the scores and reserves the preferred node for another
 /// instance (`clone-recover-no-shuffle-*`).
 fn keeps_spoiled_scores(text: &str) -> bool {
     text.lines().any(|line| line.contains(" Not pre-allocating "))
 }
 
-/// Colocations of a clone or bundle were just prepended to those of its instances.
+/// Detects an optional colocation that was applied before a mandatory one. Older versions prepended
+/// the colocations of a clone or bundle to those of its instances.
 fn optional_first(text: &str) -> bool {
     let mut optional: BTreeSet<&str> = BTreeSet::new();
     for line in text.lines() {

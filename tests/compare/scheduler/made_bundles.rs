@@ -1,4 +1,4 @@
-//! Features: bundles, and what has run in their containers.
+//! Generates bundles and their histories.
 
 use cib::Element;
 
@@ -8,7 +8,7 @@ use crate::made_constraints;
 use crate::made_resources::{self, primitive};
 use crate::made_status::Book;
 
-/// A bundle as far as its history needs it.
+/// The properties of a bundle that are needed to generate its history.
 #[derive(Clone, Debug)]
 pub(crate) struct Bundle {
     pub(crate) id: String,
@@ -16,9 +16,9 @@ pub(crate) struct Bundle {
     launcher: &'static str,
     replicas: usize,
     per_host: usize,
-    /// The last part of the first replica's address.
+    /// The last octet of the first replica's IP address.
     first_address: Option<usize>,
-    /// The primitive inside.
+    /// The primitive inside the bundle.
     pub(crate) inner: Option<Leaf>,
 }
 
@@ -27,13 +27,13 @@ impl Bundle {
         self.inner.as_ref().is_some_and(|leaf| leaf.promotable)
     }
 
-    /// Names of the nodes inside its containers.
+    /// Returns the names of the bundle's guest nodes.
     fn nodes(&self) -> Vec<String> {
         let count = if self.inner.is_some() { self.replicas } else { 0 };
         (0..count).map(|number| format!("{}-{number}", self.id)).collect()
     }
 
-    /// Something that the bundle makes and members have a history of.
+    /// Returns one of the bundle's implicit resources, which run on cluster members.
     fn part(&self, id: String, kind: &'static str, monitor: u64) -> Leaf {
         Leaf {
             id,
@@ -50,7 +50,7 @@ impl Bundle {
     }
 }
 
-/// A bundle, maybe two.
+/// Adds one or two bundles.
 pub(crate) fn bundles(draft: &mut Draft, dice: &mut Dice) {
     for (id, first) in [("box", 131), ("jar", 141)].into_iter().take(dice.between(1, 2)) {
         bundle(draft, dice, id, first);
@@ -71,7 +71,7 @@ fn bundle(draft: &mut Draft, dice: &mut Dice, id: &str, first: usize) {
     }
     if promotable {
         let promoted = dice.between(1, 2);
-        // the old name, too
+        // Sometimes use the legacy name.
         let name = if dice.percent(20) { "masters" } else { "promoted-max" };
         container.set(name, promoted.to_string());
         if container.get("replicas").is_none() {
@@ -143,7 +143,7 @@ fn bundle(draft: &mut Draft, dice: &mut Dice, id: &str, first: usize) {
     draft.bundles.push(bundle);
 }
 
-/// What stands beside bundles: nothing, a few primitives, a clone.
+/// Randomly adds primitives and clones alongside the bundles.
 pub(crate) fn company(draft: &mut Draft, dice: &mut Dice) {
     if dice.percent(60) {
         made_resources::primitives(draft, dice);
@@ -153,7 +153,7 @@ pub(crate) fn company(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Some constraints, where there is more than the bundle.
+/// Randomly adds colocation, order and role constraints.
 pub(crate) fn constraints(draft: &mut Draft, dice: &mut Dice) {
     for (percent, feature) in [
         (40, made_constraints::colocations as fn(&mut Draft, &mut Dice)),
@@ -166,8 +166,8 @@ pub(crate) fn constraints(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Takes out colocations that lead from a bundle to itself: which of those in the circle has its place
-/// first is left to how deep the recursion goes.
+/// Removes colocations that could form a cycle through a bundle, because placement within such a
+/// cycle depends on the recursion depth.
 pub(crate) fn no_circles(draft: &mut Draft, _dice: &mut Dice) {
     let names = draft.names();
     let place = |id: Option<&str>| names.iter().position(|name| Some(name.as_str()) == id);
@@ -181,8 +181,8 @@ pub(crate) fn no_circles(draft: &mut Draft, _dice: &mut Dice) {
     });
 }
 
-/// What became of a bundle's replicas: `books` has the members first, the nodes in containers somewhere
-/// after them.
+/// Generates the history of a bundle's replicas. In `books`, the cluster members come first and the
+/// bundle's guest nodes follow later.
 pub(crate) fn replicas(bundle: &Bundle, members: usize, books: &mut [Book], dice: &mut Dice) {
     let first = dice.below(members);
     for number in 0..bundle.replicas {
@@ -195,7 +195,8 @@ pub(crate) fn replicas(bundle: &Bundle, members: usize, books: &mut [Book], dice
         });
         let name = format!("{}-{number}", bundle.id);
         let connection = bundle.inner.as_ref().map(|_| bundle.part(name.clone(), "remote", 30));
-        // how far it came: nothing, the address, the container, the connection
+        // Choose how far the replica has started: not at all, or up to its address, container or
+        // connection.
         let reached = match dice.below(10) {
             0 => 0,
             1 => 1,

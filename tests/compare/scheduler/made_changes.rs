@@ -1,4 +1,4 @@
-//! Features: what has changed since it was done, and what is to be done about failures.
+//! Generates configuration changes and failure handling options.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use cib::Element;
 use crate::dice::Dice;
 use crate::draft::{Draft, NOW};
 
-/// Every policy for a partition without quorum.
+/// Sets a random `no-quorum-policy` and usually removes quorum.
 pub(crate) fn quorum(draft: &mut Draft, dice: &mut Dice) {
     let policy = dice.word(&["stop", "freeze", "ignore", "demote", "suicide"]).to_owned();
     draft.properties.insert("no-quorum-policy".to_owned(), policy);
@@ -19,7 +19,7 @@ pub(crate) fn quorum(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Operations with settings of their own: starts and stops, too.
+/// Adds random settings to operations, including `start` and `stop`.
 pub(crate) fn operations(draft: &mut Draft, dice: &mut Dice) {
     for leaf in draft.leaves.clone() {
         let Some(resource) = draft.find_resource_mut(&leaf.id) else { continue };
@@ -58,7 +58,7 @@ pub(crate) fn operations(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// How much may fail, and for how long it counts.
+/// Randomly sets `failure-timeout`, `migration-threshold` and `maintenance`.
 pub(crate) fn failures(draft: &mut Draft, dice: &mut Dice) {
     for leaf in draft.leaves.clone() {
         if dice.percent(40) {
@@ -73,7 +73,7 @@ pub(crate) fn failures(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Parameters, and histories of operations that were done with these or with others.
+/// Adds parameters, and history digests that match either these or older parameters.
 pub(crate) fn digests(draft: &mut Draft, dice: &mut Dice) {
     let mut parameters: BTreeMap<String, BTreeMap<String, String>> = BTreeMap::new();
     for leaf in draft.leaves.clone() {
@@ -89,7 +89,7 @@ pub(crate) fn digests(draft: &mut Draft, dice: &mut Dice) {
         let Some(now) = resource.id().and_then(|id| parameters.get(id.split(':').next()?)) else {
             continue;
         };
-        // what it was started with
+        // These are the parameters with which the resource was started.
         let mut then = now.clone();
         if dice.percent(40) {
             let name = dice.word(&["fake", "delay"]).to_owned();
@@ -118,7 +118,7 @@ pub(crate) fn digests(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Resources, and recurring operations, that only histories know.
+/// Adds histories of orphaned resources and orphaned recurring operations.
 pub(crate) fn removed(draft: &mut Draft, dice: &mut Dice) {
     for (name, percent) in [("stop-orphan-resources", 15), ("stop-orphan-actions", 15)] {
         if dice.percent(percent) {
@@ -153,7 +153,7 @@ pub(crate) fn removed(draft: &mut Draft, dice: &mut Dice) {
             }
         }
     }
-    // monitors at intervals that are configured no more
+    // Add monitors with an interval that is no longer configured.
     for resource in draft.states.iter_mut().flat_map(histories) {
         let active = resource.children().any(|entry| entry.get("operation") == Some("start"));
         if let (true, Some(id)) = (active && dice.percent(25), resource.id().map(str::to_owned)) {
@@ -162,7 +162,7 @@ pub(crate) fn removed(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Operations under way: probes and recurring monitors.
+/// Marks some probes and recurring monitors as pending.
 pub(crate) fn pending(draft: &mut Draft, dice: &mut Dice) {
     for resource in draft.states.iter_mut().flat_map(histories) {
         for entry in resource.children_mut() {
@@ -178,7 +178,7 @@ pub(crate) fn pending(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Recurring operations that only their agents know, where there were monitors; some were monitors until now, or will be.
+/// Renames some monitors to custom recurring operations, in the configuration, the history or both.
 pub(crate) fn own_operations(draft: &mut Draft, dice: &mut Dice) {
     let mut renamed: Vec<(String, u64)> = Vec::new();
     for leaf in draft.leaves.clone() {
@@ -212,7 +212,7 @@ pub(crate) fn own_operations(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Nodes that were shut down, and whose resources wait for them.
+/// Shuts down some nodes and adds shutdown locks to resources.
 pub(crate) fn locks(draft: &mut Draft, dice: &mut Dice) {
     draft.properties.insert("shutdown-lock".to_owned(), "true".to_owned());
     if dice.percent(50) {
@@ -249,7 +249,7 @@ fn histories(state: &mut Element) -> impl Iterator<Item = &mut Element> {
         .flat_map(Element::children_mut)
 }
 
-/// A result without failures counted.
+/// Builds an operation result without changing any fail count.
 fn entry(resource: &str, task: &str, seconds: u64, rc: i32, expected: i32, call: usize) -> Element {
     let interval = seconds * 1000;
     let transition = format!("{call}:{call}:{expected}:00000000-0000-0000-0000-000000000001");

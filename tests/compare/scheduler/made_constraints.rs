@@ -1,4 +1,4 @@
-//! Features: constraints of every kind.
+//! Generates constraints.
 
 use cib::Element;
 
@@ -8,7 +8,7 @@ use crate::draft::Draft;
 const SCORES: [&str; 8] =
     ["INFINITY", "-INFINITY", "100", "-100", "1", "INFINITY", "500", "-INFINITY"];
 
-/// Preferences and bans, by name or by rule.
+/// Adds location constraints, each with a node name or a rule.
 pub(crate) fn locations(draft: &mut Draft, dice: &mut Dice) {
     let names = draft.names();
     for number in 0..dice.below(5) {
@@ -43,14 +43,14 @@ pub(crate) fn locations(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Two different resources, if there are two.
+/// Returns two different random resources, or `None` if there is only one.
 fn two(names: &[String], dice: &mut Dice) -> Option<(String, String)> {
     let one = dice.pick(names).clone();
     let others: Vec<&String> = names.iter().filter(|name| **name != one).collect();
     if others.is_empty() { None } else { Some((one, (*dice.pick(&others)).clone())) }
 }
 
-/// Colocations between two resources.
+/// Adds colocation constraints between two resources.
 pub(crate) fn colocations(draft: &mut Draft, dice: &mut Dice) {
     let names = draft.names();
     for number in 0..dice.between(1, 4) {
@@ -70,7 +70,7 @@ pub(crate) fn colocations(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Orders between two resources.
+/// Adds order constraints between two resources.
 pub(crate) fn orders(draft: &mut Draft, dice: &mut Dice) {
     let names = draft.names();
     for number in 0..dice.between(1, 4) {
@@ -92,7 +92,7 @@ pub(crate) fn orders(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// A constraint of sets: an order or a colocation.
+/// Adds order or colocation constraints with resource sets.
 pub(crate) fn sets(draft: &mut Draft, dice: &mut Dice) {
     let names = draft.names();
     for number in 0..dice.between(1, 2) {
@@ -132,7 +132,7 @@ pub(crate) fn sets(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Tickets: granted, revoked, unknown, in standby.
+/// Adds ticket constraints. The ticket may be granted, revoked, unknown or in standby.
 pub(crate) fn tickets(draft: &mut Draft, dice: &mut Dice) {
     let names = draft.names();
     for number in 0..dice.between(1, 2) {
@@ -155,7 +155,7 @@ pub(crate) fn tickets(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Constraints of promoted instances.
+/// Adds constraints on promoted instances.
 pub(crate) fn roles(draft: &mut Draft, dice: &mut Dice) {
     let names = draft.names();
     let bundled =

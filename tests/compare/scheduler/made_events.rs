@@ -1,18 +1,18 @@
-//! What a simulation is told to pretend: options of `crm_simulate` for nodes, operations, tickets, quorum.
+//! Generates `crm_simulate` options that inject node, operation, ticket and quorum events.
 
 use cib::Element;
 
 use crate::dice::Dice;
 use crate::draft::NOW;
 
-/// One to three events for a document.
+/// Returns the options for one to three random events.
 pub(crate) fn events(document: &Element, dice: &mut Dice) -> Vec<String> {
     let scene = Scene::of(document);
     (0..dice.between(1, 3)).flat_map(|_| one(&scene, dice)).collect()
 }
 
-/// Leaves out failed starts and stops that are put into histories before planning: 2.1.5 counts them once, the
-/// controller for ever.
+/// Removes injected starts and stops. 2.1.5 adds one to the fail count for their failure, whereas
+/// the controller sets it to `INFINITY`.
 pub(crate) fn drop_fatal(events: &mut Vec<String>) {
     let is_fatal =
         |operation: &str| ["_start_0@", "_stop_0@"].iter().any(|it| operation.contains(it));
@@ -22,14 +22,14 @@ pub(crate) fn drop_fatal(events: &mut Vec<String>) {
     }
 }
 
-/// What events can be about.
+/// The objects in a CIB to which events can refer.
 struct Scene {
     nodes: Vec<String>,
     /// Remote nodes and guests.
     remotes: Vec<String>,
     primitives: Vec<String>,
     tickets: bool,
-    /// There are remote nodes, guests or bundles.
+    /// `true` if there are remote nodes, guest nodes or bundles.
     remote: bool,
 }
 
@@ -59,7 +59,7 @@ impl Scene {
             nodes: ids("node", "uname").collect(),
             remote: !remotes.is_empty() || ids("bundle", "id").next().is_some(),
             remotes,
-            // and what bundles imply
+            // Include the implicit container resources of bundles.
             primitives: ids("primitive", "id")
                 .chain(ids("bundle", "id").map(|id| format!("{id}-docker-0")))
                 .collect(),
@@ -80,12 +80,13 @@ fn one(scene: &Scene, dice: &mut Dice) -> Vec<String> {
     match dice.below(100) {
         0..15 => option("--node-fail", dice.pick(&scene.nodes).as_str()),
         15..25 => option("--node-down", dice.pick(&scene.nodes).as_str()),
-        // (after it, 2.1.5 makes a member of every remote node that something is done on)
+        // Skip `--node-up`, because 2.1.5 then turns every remote node with an action into a
+        // member.
         25..35 if scene.remote => Vec::new(),
         25..35 => option("--node-up", dice.pick(&scene.nodes).as_str()),
         35..60 => option("--op-inject", &operation(scene, dice)),
         60..85 => option("--op-fail", &operation(scene, dice)),
-        // (alone, it is no event to 2.1.5, which changes nothing then)
+        // 2.1.5 ignores `--quorum` on its own, so add a second event.
         85..89 => [
             option("--quorum", dice.word(&["true", "false", "1", "0"])),
             option("--ticket-grant", "spare"),
@@ -102,20 +103,21 @@ fn one(scene: &Scene, dice: &mut Dice) -> Vec<String> {
     }
 }
 
-/// `RESOURCE_TASK_INTERVAL@NODE=RC`.
+/// Returns a random operation in the form `RESOURCE_TASK_INTERVAL@NODE=RC`.
 fn operation(scene: &Scene, dice: &mut Dice) -> String {
     let resource = dice.pick(&scene.primitives);
     let task = dice.word(&["start", "start", "stop", "monitor", "monitor", "promote", "demote"]);
     let interval = if task == "monitor" { *dice.pick(&[0, 10_000, 10_000, 20_000]) } else { 0 };
     let rc = match *dice.pick(&[0, 1, 1, 5, 7, 7, 8, 9]) {
-        // (of a probe that says "not installed" 2.1.5 tells only where the entry names its node)
+        // Avoid probes that return "not installed", because 2.1.5 reports them only if the entry
+        // names its node.
         5 if task == "monitor" && interval == 0 => 1,
         rc => rc,
     };
     format!("{resource}_{task}_{interval}@{}={rc}", scene.node(dice))
 }
 
-/// A moment around the one at which documents are planned.
+/// Returns a random time within a day of `NOW`.
 fn moment(dice: &mut Dice) -> String {
     let hours = i64::try_from(dice.below(48)).unwrap_or(0);
     let seconds = NOW + (hours - 24) * 3600;

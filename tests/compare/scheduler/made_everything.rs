@@ -1,10 +1,10 @@
-//! Features: something of all the others, in small documents.
+//! Generates small CIBs that mix all other features.
 
 use crate::dice::Dice;
 use crate::draft::Draft;
 use crate::{Feature, made_bundles, made_constraints, made_remote, made_resources, made_status};
 
-/// Kinds of resources, how often there are any, and what decides on them.
+/// The resource generators, each with its probability in percent.
 const RESOURCES: &[(usize, Feature)] = &[
     (40, made_remote::fencing),
     (20, made_remote::remotes),
@@ -20,7 +20,7 @@ const RESOURCES: &[(usize, Feature)] = &[
     (10, made_resources::health),
 ];
 
-/// Kinds of constraints, and how often there are any.
+/// The constraint generators, each with its probability in percent.
 const CONSTRAINTS: &[(usize, Feature)] = &[
     (50, made_constraints::locations),
     (40, made_constraints::colocations),
@@ -31,7 +31,7 @@ const CONSTRAINTS: &[(usize, Feature)] = &[
     (70, made_status::promotion_scores),
 ];
 
-/// Resources of some kinds; at least one.
+/// Adds random resources, at least one.
 pub(crate) fn resources(draft: &mut Draft, dice: &mut Dice) {
     some(RESOURCES, draft, dice);
     if draft.resources.is_empty() {
@@ -39,7 +39,7 @@ pub(crate) fn resources(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Constraints of some kinds.
+/// Adds random constraints.
 pub(crate) fn constraints(draft: &mut Draft, dice: &mut Dice) {
     some(CONSTRAINTS, draft, dice);
 }

@@ -1,11 +1,11 @@
-//! Features: what fencing means to resources and nodes: unfencing, requirements, reconnections.
+//! Generates fencing-related settings: unfencing, `requires` and reconnect intervals.
 
 use cib::Element;
 
 use crate::dice::Dice;
 use crate::draft::{Draft, NOW};
 
-/// What resources require of fencing, and what their failures mean to nodes.
+/// Randomly sets unfencing, `requires`, and other options that affect fencing.
 pub(crate) fn requirements(draft: &mut Draft, dice: &mut Dice) {
     if dice.percent(25) && draft.names().iter().any(|name| name == "fence") {
         draft.set_meta("fence", "provides", "unfencing");
@@ -37,7 +37,7 @@ pub(crate) fn requirements(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Connections that are not made again at once.
+/// Sets `reconnect_interval` on some remote connections.
 pub(crate) fn reconnections(draft: &mut Draft, dice: &mut Dice) {
     for resource in &mut draft.resources {
         if resource.get("type") != Some("remote") || !dice.percent(50) {

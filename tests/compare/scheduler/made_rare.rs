@@ -1,5 +1,5 @@
-//! Features that few documents use: options of clones, groups and clusters, constraints by role, by
-//! set and by pattern, results of every kind.
+//! Generates rarely used features: uncommon options, constraints with roles, sets and patterns, and
+//! unusual operation results.
 
 use cib::Element;
 
@@ -8,7 +8,7 @@ use crate::draft::{Draft, pairs};
 
 const ROLES: [&str; 5] = ["Started", "Stopped", "Master", "Promoted", "Slave"];
 
-/// Options of clones that decide how many instances there are, and what may wait for them.
+/// Sets uncommon clone options, such as `clone-min`.
 pub(crate) fn clone_options(draft: &mut Draft, dice: &mut Dice) {
     for id in clones(draft) {
         for (name, percent, values) in [
@@ -22,7 +22,7 @@ pub(crate) fn clone_options(draft: &mut Draft, dice: &mut Dice) {
                 draft.set_meta(&id, name, dice.word(values));
             }
         }
-        // (several on a node make a clone's instances differ by default now)
+        // Set `globally-unique` explicitly, because its default now depends on `clone-node-max`.
         if dice.percent(12) {
             draft.set_meta(&id, "globally-unique", dice.word(&["true", "false"]));
             draft.set_meta(&id, "clone-node-max", dice.word(&["1", "2"]));
@@ -30,7 +30,7 @@ pub(crate) fn clone_options(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Options of groups from before resource sets: members that are not ordered, or not together.
+/// Sets the legacy group options `ordered` and `collocated`.
 pub(crate) fn loose_groups(draft: &mut Draft, dice: &mut Dice) {
     for id in named(draft, "group") {
         for name in ["ordered", "collocated"] {
@@ -41,7 +41,7 @@ pub(crate) fn loose_groups(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Agents of other standards, which have no provider.
+/// Changes some agents to the `lsb`, `systemd` or `service` class.
 pub(crate) fn standards(draft: &mut Draft, dice: &mut Dice) {
     for leaf in draft.leaves.clone() {
         let plain = leaf.kind == "Dummy" && dice.percent(25);
@@ -52,7 +52,7 @@ pub(crate) fn standards(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Locations of sets, of patterns, of roles; orders and tickets of roles and sets.
+/// Adds constraints that use sets, patterns or roles.
 pub(crate) fn constraints(draft: &mut Draft, dice: &mut Dice) {
     for number in 0..dice.between(1, 4) {
         let id = format!("rare-{number}");
@@ -185,7 +185,7 @@ fn ticket_of_role(draft: &mut Draft, dice: &mut Dice, id: &str) -> Option<Elemen
     Some(ticket)
 }
 
-/// Options of the cluster.
+/// Sets uncommon cluster properties.
 pub(crate) fn settings(draft: &mut Draft, dice: &mut Dice) {
     for (name, percent, values) in [
         ("stop-all-resources", 6, ["true"].as_slice()),
@@ -216,8 +216,8 @@ pub(crate) fn settings(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Results of every kind, at the end of some histories. Where failures expire none says that something
-/// was promoted: since 2.1.5 such a one tells no role any more once it has expired.
+/// Gives some history entries unusual results. Avoids promoted results if failures can expire,
+/// because newer versions ignore the role of an expired result.
 pub(crate) fn results(draft: &mut Draft, dice: &mut Dice) {
     let expire = draft
         .resources
@@ -256,7 +256,7 @@ pub(crate) fn results(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Attributes of nodes that come and go, and which members of the cluster have in memory only.
+/// Adds transient node attributes.
 pub(crate) fn transient(draft: &mut Draft, dice: &mut Dice) {
     for state in &mut draft.states {
         if !dice.percent(12) || state.child("transient_attributes").is_some() {
@@ -278,7 +278,7 @@ pub(crate) fn transient(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Two or three different resources.
+/// Returns two or three different random resources.
 fn some(draft: &Draft, dice: &mut Dice) -> Vec<String> {
     let mut left = draft.names();
     let count = dice.between(2, 3).min(left.len());
@@ -289,7 +289,7 @@ fn clones(draft: &Draft) -> Vec<String> {
     named(draft, "clone")
 }
 
-/// Ids of the uppermost resources of a kind.
+/// Returns the IDs of the top-level resources whose element name is `kind`.
 fn named(draft: &Draft, kind: &str) -> Vec<String> {
     let found = draft.resources.iter().filter(|resource| resource.name() == kind);
     found.filter_map(Element::id).map(str::to_owned).collect()

@@ -1,4 +1,4 @@
-//! Features: fencing, remote and guest nodes, resources that migrate.
+//! Generates fence devices, remote and guest nodes, and migratable resources.
 
 use cib::Element;
 
@@ -6,7 +6,7 @@ use crate::dice::Dice;
 use crate::draft::Draft;
 use crate::made_resources::primitive;
 
-/// A device, and options of fencing.
+/// Usually enables fencing, and adds a device and fencing options.
 pub(crate) fn fencing(draft: &mut Draft, dice: &mut Dice) {
     let mut set = |name: &str, value: &str| {
         draft.properties.insert(name.to_owned(), value.to_owned());
@@ -15,7 +15,7 @@ pub(crate) fn fencing(draft: &mut Draft, dice: &mut Dice) {
         return;
     }
     set("stonith-enabled", "true");
-    // (the default depends on how Pacemaker was built)
+    // Set this explicitly, because the default depends on how Pacemaker was built.
     set("concurrent-fencing", dice.word(&["true", "false"]));
     if dice.percent(20) {
         set("startup-fencing", "false");
@@ -35,14 +35,14 @@ pub(crate) fn fencing(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// The newest primitive runs on members only.
+/// Restricts the most recently added primitive to cluster members.
 fn bind_to_members(draft: &mut Draft) {
     if let Some(leaf) = draft.leaves.last_mut() {
         leaf.members_only = true;
     }
 }
 
-/// One or two remote nodes.
+/// Adds one or two remote nodes.
 pub(crate) fn remotes(draft: &mut Draft, dice: &mut Dice) {
     for id in ["far", "wide"].into_iter().take(dice.between(1, 2)) {
         let connection = primitive(draft, dice, id, "remote");
@@ -55,21 +55,21 @@ pub(crate) fn remotes(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// A guest node, maybe two.
+/// Adds one or two guest nodes.
 pub(crate) fn guests(draft: &mut Draft, dice: &mut Dice) {
     for (id, name) in [("vm", "guest"), ("vm2", "guest2")].into_iter().take(dice.between(1, 2)) {
         let container = primitive(draft, dice, id, "Dummy");
         bind_to_members(draft);
         draft.resources.push(container);
         draft.set_meta(id, "remote-node", name);
-        // the connection is made by what the guest runs in, but has a history of its own
+        // The guest's connection resource is implicit, but it still needs a history.
         let _connection: Element = primitive(draft, dice, name, "remote");
         bind_to_members(draft);
         draft.remotes.push(name.to_owned());
     }
 }
 
-/// Lets plain resources migrate.
+/// Sets `allow-migrate` on some top-level primitives.
 pub(crate) fn migrations(draft: &mut Draft, dice: &mut Dice) {
     let plain: Vec<String> = draft.names();
     for leaf in &mut draft.leaves {

@@ -1,4 +1,4 @@
-//! Features: nodes, resources and their options.
+//! Generates nodes, resources and their options.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +7,8 @@ use cib::Element;
 use crate::dice::Dice;
 use crate::draft::{Draft, Leaf};
 
-/// One to four nodes, some with attributes, without fencing. None is in maintenance by itself: since
-/// 2.1.5 that counts for what is active there, not only for what is started there.
+/// Adds one to four nodes, some with attributes, and disables fencing. No node is put in
+/// maintenance, because its effect has changed since 2.1.5.
 pub(crate) fn nodes(draft: &mut Draft, dice: &mut Dice) {
     for name in ["alder", "birch", "cedar", "elm"].into_iter().take(dice.between(1, 4)) {
         draft.nodes.push(name.to_owned());
@@ -45,7 +45,7 @@ pub(crate) fn nodes(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// A plain resource that does nothing, with a monitor or two.
+/// Builds a primitive with up to two monitors, and registers it in `draft.leaves`.
 pub(crate) fn primitive(
     draft: &mut Draft,
     dice: &mut Dice,
@@ -101,7 +101,7 @@ pub(crate) fn primitive(
     element
 }
 
-/// One to five primitives.
+/// Adds one to five primitives.
 pub(crate) fn primitives(draft: &mut Draft, dice: &mut Dice) {
     let count = dice.between(1, 5);
     for id in ["a", "b", "c", "d", "e"].into_iter().take(count) {
@@ -110,7 +110,7 @@ pub(crate) fn primitives(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// One or two groups of up to three members.
+/// Adds one or two groups of up to three members.
 pub(crate) fn groups(draft: &mut Draft, dice: &mut Dice) {
     for id in ["g", "h"].into_iter().take(dice.between(1, 2)) {
         let group = group(draft, dice, id);
@@ -131,14 +131,14 @@ fn group(draft: &mut Draft, dice: &mut Dice, id: &str) -> Element {
     group
 }
 
-/// One or two clones, of primitives or groups.
+/// Adds one or two clones of primitives or groups.
 pub(crate) fn clones(draft: &mut Draft, dice: &mut Dice) {
     for id in ["k", "l"].into_iter().take(dice.between(1, 2)) {
         cloned(draft, dice, id, false);
     }
 }
 
-/// A promotable clone.
+/// Adds one or two promotable clones.
 pub(crate) fn promotable(draft: &mut Draft, dice: &mut Dice) {
     for id in ["m", "n"].into_iter().take(if dice.percent(75) { 1 } else { 2 }) {
         cloned(draft, dice, id, true);
@@ -184,7 +184,7 @@ fn cloned(draft: &mut Draft, dice: &mut Dice, id: &str, promotable: bool) {
     }
 }
 
-/// Options of resources that decide what is done with them.
+/// Sets random meta attributes that affect placement and recovery.
 pub(crate) fn options(draft: &mut Draft, dice: &mut Dice) {
     let mut ids = draft.names();
     ids.extend(draft.leaves.iter().map(|leaf| leaf.id.clone()));
@@ -213,8 +213,10 @@ pub(crate) fn options(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Capacity, and a strategy that looks at it. Every node has all kinds: one that a node has no value
-/// for limits nothing any more, but was nothing to 2.1.5.
+/// Adds utilization attributes and a placement strategy.
+///
+/// Every node gets every attribute, because a missing capacity is unlimited in current versions but
+/// zero in 2.1.5.
 pub(crate) fn utilization(draft: &mut Draft, dice: &mut Dice) {
     let strategy = dice.word(&["utilization", "minimal", "balanced"]).to_owned();
     draft.properties.insert("placement-strategy".to_owned(), strategy);
@@ -233,7 +235,7 @@ pub(crate) fn utilization(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Node health.
+/// Sets a node health strategy and health attributes.
 pub(crate) fn health(draft: &mut Draft, dice: &mut Dice) {
     let all = ["none", "migrate-on-red", "only-green", "progressive", "custom"];
     let strategy = dice.word(&all).to_owned();

@@ -1,11 +1,12 @@
-//! Features: rules, in locations, in attributes and in defaults; resource discovery.
+//! Generator features for resource discovery and for rules in location constraints, attribute sets
+//! and defaults.
 
 use cib::Element;
 
 use crate::dice::Dice;
 use crate::draft::{Draft, NOW};
 
-/// A number of each node, for rules to compare.
+/// Adds the node attributes `weight` and `release` to some nodes, for rules to compare.
 pub(crate) fn weights(draft: &mut Draft, dice: &mut Dice) {
     for node in draft.nodes.clone() {
         if dice.percent(75) {
@@ -17,7 +18,7 @@ pub(crate) fn weights(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Parameters and meta-attributes for rules that take their values from there.
+/// Adds resource parameters and meta-attributes that rules can use as their value source.
 pub(crate) fn parameters(draft: &mut Draft, dice: &mut Dice) {
     for leaf in draft.leaves.clone() {
         if dice.percent(40) {
@@ -29,7 +30,7 @@ pub(crate) fn parameters(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Locations by rules of every kind.
+/// Adds location constraints with all kinds of rules.
 pub(crate) fn ruled_locations(draft: &mut Draft, dice: &mut Dice) {
     let names = draft.names();
     for number in 0..dice.between(1, 3) {
@@ -54,7 +55,7 @@ pub(crate) fn ruled_locations(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Plain locations that limit where resources are looked for.
+/// Adds location constraints that set `resource-discovery`.
 pub(crate) fn discovery(draft: &mut Draft, dice: &mut Dice) {
     let names = draft.names();
     for number in 0..dice.between(1, 4) {
@@ -69,7 +70,8 @@ pub(crate) fn discovery(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Sets of meta-attributes of resources, and defaults, that count at times or for some.
+/// Adds meta-attribute sets and defaults whose rules limit them to certain times, resources or
+/// operations.
 pub(crate) fn ruled_attributes(draft: &mut Draft, dice: &mut Dice) {
     let options = [
         ("resource-stickiness", ["100", "1", "INFINITY"].as_slice()),
@@ -108,7 +110,8 @@ pub(crate) fn ruled_attributes(draft: &mut Draft, dice: &mut Dice) {
         let rule = if dice.percent(60) {
             let mut expression =
                 Element::new("rsc_expression").with("id", format!("{id}-rule-expression"));
-            // (2.1.5 takes one without provider for one about resources that have none)
+            // Always set a provider. Without one, Pacemaker 2.1.5 matches only resources that have
+            // no provider.
             expression.set("provider", dice.word(&["pacemaker", "pacemaker", "heartbeat"]));
             for (name, values) in [("class", ["ocf", "stonith"]), ("type", ["Dummy", "Stateful"])] {
                 if dice.percent(50) {
@@ -144,10 +147,10 @@ pub(crate) fn ruled_attributes(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Moments around now, in the forms that documents have.
+/// Returns a random time near `NOW`, in one of the formats that a CIB allows.
 fn moment(dice: &mut Dice) -> &'static str {
     const {
-        // a year of 365 days after 2025-01-01
+        // `NOW` is 365 days after 2025-01-01.
         assert!(NOW == 1_735_689_600 + 365 * 86_400);
     }
     dice.word(&[
@@ -162,7 +165,7 @@ fn moment(dice: &mut Dice) -> &'static str {
     ])
 }
 
-/// A rule of one expression about the time.
+/// Returns a rule with a single date expression.
 fn dated_rule(dice: &mut Dice, id: &str) -> Element {
     let id = format!("{id}-rule");
     let expression = date_expression(dice, &format!("{id}-date"));
@@ -234,7 +237,8 @@ fn attribute_expression(dice: &mut Dice, id: &str) -> Element {
             };
             element.set("value", dice.word(values));
         }
-        // (2.1.5 goes round for ever in versions that are none)
+        // Pacemaker 2.1.5 loops forever on malformed versions, so only `release` is compared as a
+        // version.
         if attribute == "release" {
             element.set("type", "version");
         } else if dice.percent(60) {
@@ -244,7 +248,7 @@ fn attribute_expression(dice: &mut Dice, id: &str) -> Element {
     element
 }
 
-/// A rule, maybe of rules.
+/// Returns a random rule with nested rules up to `depth` levels deep.
 fn rule(dice: &mut Dice, id: &str, depth: usize) -> Element {
     let mut element = Element::new("rule").with("id", id);
     if dice.percent(60) {

@@ -1,4 +1,4 @@
-//! Features: what nodes are doing, and what has run on them.
+//! Generator features for the status section: node states and operation histories.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use crate::dice::Dice;
 use crate::draft::{Draft, Leaf, NOW, pairs};
 use crate::made_bundles;
 
-/// States of all nodes, with histories that fit together more or less.
+/// Adds a state for each node, with mostly consistent operation histories.
 pub(crate) fn histories(draft: &mut Draft, dice: &mut Dice) {
     let names = draft.nodes.iter().chain(&draft.remotes).chain(&draft.containers);
     let seen: Vec<(usize, String)> = names.cloned().enumerate().collect();
@@ -16,7 +16,7 @@ pub(crate) fn histories(draft: &mut Draft, dice: &mut Dice) {
     let reachable = members + draft.remotes.len();
     let book = |(_, name): &(usize, String)| Book { name: name.clone(), ..Book::default() };
     let mut books: Vec<Book> = seen.iter().map(book).collect();
-    // a cluster that just came up, or one that has run for long
+    // Most clusters have a history. The others have just started.
     if dice.percent(85) {
         for leaf in draft.leaves.clone() {
             let reach = if leaf.members_only { members } else { reachable };
@@ -92,7 +92,7 @@ fn with_history(state: Element, id: &str, book: &Book) -> Element {
     state.with_child(Element::new("lrm").with("id", id).with_child(resources))
 }
 
-/// Promotion scores of nodes, as agents set them.
+/// Adds promotion scores to the node attributes, as resource agents would.
 pub(crate) fn promotion_scores(draft: &mut Draft, dice: &mut Dice) {
     for leaf in draft.leaves.clone().into_iter().filter(|leaf| leaf.promotable) {
         for node in draft.nodes.clone() {
@@ -105,19 +105,18 @@ pub(crate) fn promotion_scores(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// One node's history and attributes in the making.
+/// The operation history and attributes generated so far for one node.
 #[derive(Debug, Default)]
 pub(crate) struct Book {
-    /// The node's name.
     name: String,
     attributes: BTreeMap<String, String>,
     resources: BTreeMap<String, (&'static str, Vec<Element>)>,
     calls: usize,
-    /// Primitives that are active here.
+    /// The primitives that are active on this node.
     active: BTreeSet<String>,
 }
 
-/// One result.
+/// The result of one operation.
 #[derive(Clone, Copy, Debug)]
 struct Result {
     task: &'static str,
@@ -132,7 +131,7 @@ impl Book {
         self.name == node
     }
 
-    /// Enters a promotion score.
+    /// Records the promotion score of `resource` on this node.
     pub(crate) fn promotion(&mut self, resource: &str, score: &str) {
         self.attributes.insert(format!("master-{resource}"), score.to_owned());
     }
@@ -207,7 +206,7 @@ impl Book {
     pub(crate) fn active(&mut self, leaf: &Leaf, name: &str, promoted: bool, dice: &mut Dice) {
         self.active.insert(leaf.id.clone());
         if dice.percent(10) {
-            // found by the probe
+            // The probe found the resource already running.
             let rc = if promoted { 8 } else { 0 };
             let found = Result { task: "monitor", interval: 0, rc, expected: 7, status: 0 };
             self.enter(leaf, name, found);
@@ -234,7 +233,7 @@ impl Book {
     }
 }
 
-/// A migration that went as far as it did.
+/// Records a live migration that has reached a random stage.
 fn migrating(leaf: &Leaf, books: &mut [Book], dice: &mut Dice) {
     let source = dice.below(books.len());
     let target = (source + 1 + dice.below(books.len() - 1)) % books.len();
@@ -291,7 +290,8 @@ fn of_leaf(leaf: &Leaf, books: &mut [Book], dice: &mut Dice) {
     for step in 0..nodes {
         let book = &mut books[(first + step) % nodes];
         let name = if leaf.unique { format!("{}:{number}", leaf.id) } else { leaf.id.clone() };
-        // a member without those before it is planned in another way since 2.1.5
+        // Avoid an active group member after an inactive one: Pacemaker's plan for that case
+        // changed after 2.1.5.
         let may = leaf.follows.as_ref().is_none_or(|previous| book.active.contains(previous));
         if left > 0 && may {
             left -= 1;
@@ -312,7 +312,7 @@ fn of_leaf(leaf: &Leaf, books: &mut [Book], dice: &mut Dice) {
                     let task = if task == "stop" { "stop" } else { "start" };
                     let pending = Result { task, interval: 0, rc: 193, expected: 0, status: -1 };
                     book.enter(leaf, &name, pending);
-                    // the stop is all that is left of its history
+                    // The pending stop replaces the rest of the resource's history.
                     book.active.remove(&leaf.id);
                 }
                 3 => {

@@ -1,14 +1,14 @@
-//! Features: templates and tags, and constraints that name them.
+//! Generator features for templates, tags and the constraints that refer to them.
 
 use cib::Element;
 
 use crate::dice::Dice;
 use crate::draft::Draft;
 
-/// What resources made from a template have of it.
+/// The attributes that a resource inherits from its template, followed by the `template` reference.
 const OF_TEMPLATE: [&str; 4] = ["class", "provider", "type", "template"];
 
-/// Lets some resources take what they are, and their operations, from a template.
+/// Makes some resources inherit their agent and operations from a template.
 pub(crate) fn templates(draft: &mut Draft, dice: &mut Dice) {
     for id in ["ta", "tb"].into_iter().take(dice.between(1, 2)) {
         let plain: Vec<String> = draft
@@ -53,7 +53,8 @@ pub(crate) fn templates(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Operations of a template: some that its resources have themselves, some that they don't.
+/// Returns random operations for a template. Some of them duplicate operations that its resources
+/// define.
 fn common_operations(id: &str, dice: &mut Dice) -> Element {
     let mut operations = Element::new("operations");
     for (name, seconds) in [("monitor", 10), ("monitor", 45), ("start", 0)] {
@@ -72,7 +73,7 @@ fn common_operations(id: &str, dice: &mut Dice) -> Element {
     operations
 }
 
-/// Tags resources.
+/// Adds tags that contain random resources.
 pub(crate) fn tags(draft: &mut Draft, dice: &mut Dice) {
     let names = draft.names();
     for id in ["tag-a", "tag-b"].into_iter().take(dice.between(1, 2)) {
@@ -89,7 +90,7 @@ pub(crate) fn tags(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Lets constraints name tags and templates instead of resources.
+/// Replaces some resource references in constraints with tags and templates.
 pub(crate) fn by_tag(draft: &mut Draft, dice: &mut Dice) {
     let mut many: Vec<(String, Vec<String>)> = draft
         .tags
@@ -123,7 +124,8 @@ pub(crate) fn by_tag(draft: &mut Draft, dice: &mut Dice) {
                 continue;
             }
             let (id, members) = dice.pick(&many);
-            // nothing is related to itself, nor to what it is in
+            // A constraint must not relate a resource to itself, or to a tag or template that
+            // includes the resource.
             if others.is_empty()
                 || others.iter().all(|other| other != id && !members.contains(other))
                     && !others.iter().any(|other| many.iter().any(|(id, _)| id == other))

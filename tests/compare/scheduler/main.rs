@@ -1,25 +1,38 @@
-//! Random small clusters, planned by us and by an installed `crm_simulate` (Pacemaker 2.1.5): both must
-//! come to the same scores, steps and graph.
+//! Differential tests of the scheduler against an installed `crm_simulate` (Pacemaker 2.1.5).
 //!
-//! `cargo test --test differential` runs some seeds of every profile, `SYSTOLE_SEEDS=0..2000` before it
-//! those, `SYSTOLE_SEEDS=17 cargo test --test differential -- groups` just one of one. What differs is shrunk and printed with its seed, and kept as a
-//! file. Without `crm_simulate` the tests say that they are ignored; `SYSTOLE_NO_SKIPS=1` makes that a
-//! failure, `SYSTOLE_ORACLE=PATH` names another program, `SYSTOLE_PROGRAM=PATH` another build of this one.
+//! Both programs plan small random clusters and must produce the same scores, steps and transition
+//! graph.
 //!
-//! `simulation` lets both pretend events (`made_events.rs`), carry the plan out on paper and plan again; it
-//! compares what is said and stored.
+//! `cargo test --test differential` runs a few seeds of every profile. Set `SYSTOLE_SEEDS=0..2000`
+//! to choose the seeds. `SYSTOLE_SEEDS=17 cargo test --test differential -- groups` runs one seed
+//! of one profile. A CIB that gives different results is shrunk, printed with its seed and saved to
+//! a file.
 //!
-//! To add a feature, write a function that throws its dice into the draft (`made_*.rs`) and name it in
-//! a profile (`profiles.rs`). Features are applied in order: resources before constraints, the status last.
+//! If `crm_simulate` is missing, the tests are ignored. `SYSTOLE_NO_SKIPS=1` makes them fail
+//! instead. `SYSTOLE_ORACLE=PATH` selects another reference program (the oracle).
+//! `SYSTOLE_PROGRAM=PATH` selects another build of Systole.
 //!
-//! `SYSTOLE_ORACLE` may also name the directory of another system that has Pacemaker (root only). With 3.0 or
-//! later scores are compared in every profile, and next to nothing is allowed to differ.
+//! In the `simulation` profile, both programs inject events (`made_events.rs`), simulate the plan
+//! and plan again. The test compares their output and the saved CIB.
 //!
-//! Where Pacemaker itself has changed since 2.1.5 we do as 3.0.2 does: `allowed.rs` knows such differences
-//! by their shape in the plan, `changed_since_2_1.rs` by their shape in the document (`changed_since_3_0.rs` those from 3.0.0), `logged_reasons.rs` by what the other
-//! program says of its own decisions, `listing.rs` those of lists of resources; all have the reasons. `known.txt` lists seeds that differ otherwise.
-//! Function names in scores are not compared; neither are the order of steps and summaries, which name
-//! roles and reasons in the words of their version.
+//! To add a feature, write a function that adds random elements to the draft CIB (`made_*.rs`) and
+//! list it in a profile (`profiles.rs`). Features are applied in order: resources, then
+//! constraints, then the status.
+//!
+//! `SYSTOLE_ORACLE` may also be the root directory of another system with Pacemaker (requires
+//! root). With Pacemaker 3.0 or later, every profile compares scores, and almost no differences are
+//! allowed.
+//!
+//! Systole follows Pacemaker 3.0.2 where its behavior differs from 2.1.5. These modules recognize
+//! and explain the expected differences:
+//! - `allowed.rs`, from patterns in the plan
+//! - `changed_since_2_1.rs` and `changed_since_3_0.rs` (for 3.0.0), from patterns in the CIB
+//! - `logged_reasons.rs`, from the oracle's log messages
+//! - `listing.rs`, in resource listings
+//!
+//! `known.txt` lists the seeds that differ for other reasons. The tests do not compare function
+//! names in scores, the order of steps, or transition summaries, whose wording depends on the
+//! version.
 
 #![allow(clippy::panic, clippy::print_stdout, reason = "a test with a harness of its own")]
 
@@ -65,13 +78,13 @@ use draft::Draft;
 use oracle::Oracle;
 use profiles::{Compared, Feature, PROFILES};
 
-/// Differences that are not explained: `PROFILE SEED  what`.
+/// The unexplained differences, one per line: `PROFILE SEED  description`.
 const KNOWN: &str = include_str!("known.txt");
 
-/// Differences that are made small and shown; of others the seed is told.
+/// The maximum number of differences to shrink and print. For the rest, only the seed is printed.
 const SHOWN_MAX: usize = 10;
 
-/// Seeds that are run when none are asked for.
+/// The seeds to run if `SYSTOLE_SEEDS` is not set.
 const USUAL: Range<u64> = 0..25;
 
 fn main() -> ExitCode {
@@ -102,7 +115,7 @@ fn main() -> ExitCode {
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
-/// The seeds to run: `FROM..TO`, or one.
+/// Returns the seeds to run. `SYSTOLE_SEEDS` is either `FROM..TO` or a single number.
 fn seeds() -> Range<u64> {
     let Ok(text) = std::env::var("SYSTOLE_SEEDS") else { return USUAL };
     let number = |text: &str| text.parse::<u64>().ok();
@@ -188,8 +201,9 @@ fn run(
             }
         }
     }
-    // what the other program can't plan says nothing, but it must stay the exception; nor does a
-    // simulation of a plan that differs from that of 2.1.5, if only as it may
+    // Cases that cannot be compared prove nothing, so they must stay rare. They include CIBs that
+    // the oracle cannot plan, and simulations whose plan differs from that of 2.1.5, even in an
+    // allowed way.
     let refused: usize = refusals.values().sum();
     let reasons: String =
         refusals.iter().map(|(why, count)| format!("\n  {count} times: {why}")).collect();
@@ -218,10 +232,10 @@ fn run(
     .into())
 }
 
-/// Makes the document of a seed from cases that are the same with both.
+/// A function that builds the CIB for a seed from corpus cases on which both programs agree.
 type Made = fn(&mut altered::Cases, u64, &dyn Fn(&cib::Element) -> bool) -> Option<cib::Element>;
 
-/// A profile of altered cases of the corpus.
+/// Creates the test for a profile that mutates cases from the corpus.
 fn altered(
     profile: &'static str,
     made: Made,
@@ -251,7 +265,7 @@ fn altered(
     })
 }
 
-/// The document of a seed.
+/// Generates the CIB for a seed.
 fn document(features: &[Feature], seed: u64) -> cib::Element {
     let (mut draft, mut dice) = (Draft::default(), Dice::new(seed));
     for feature in features {
@@ -264,17 +278,19 @@ fn document(features: &[Feature], seed: u64) -> cib::Element {
 enum Verdict {
     Same,
     Different(String),
-    /// The other program gave no answer, or one that Pacemaker no longer gives.
+    /// The oracle failed, or its result reflects behavior that Pacemaker has since changed.
     Refused(String),
 }
 
-/// The program that is asked for our own answer.
+/// Returns the path of the Systole binary under test.
 fn ours() -> String {
     std::env::var("SYSTOLE_PROGRAM").unwrap_or_else(|_| env!("CARGO_BIN_EXE_systole").to_owned())
 }
 
-/// Compares what is said and stored after some events. To 2.1.5 a plan may differ that is made then: other profiles
-/// have the reasons.
+/// Compares the output and the saved CIB after injecting `events`.
+///
+/// If the plan differs from that of Pacemaker 2.1.5, the case is skipped. Other profiles check such
+/// differences.
 fn simulated_difference(
     oracle: &Oracle,
     events: &[String],
@@ -286,7 +302,7 @@ fn simulated_difference(
         Ok(theirs) => theirs,
         Err(why) => return Verdict::Refused(why),
     };
-    // what an event makes of a document is planned like any other
+    // First compare the plans for the CIB with the events injected, as for any other CIB.
     let planned = match simulated::stored(&theirs.input) {
         Ok(input) => difference(oracle, Compared::Plan, directory, &input),
         Err(error) => Verdict::Refused(error.to_string()),

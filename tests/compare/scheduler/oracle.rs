@@ -1,22 +1,25 @@
-//! The program that ours is compared with: an installed `crm_simulate`, or that of another system in a
-//! directory, which runs by `chroot`.
+//! The reference program for comparisons: an installed `crm_simulate`, or one that runs in a
+//! `chroot`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// A program that is called like `crm_simulate`.
+/// A reference program with the command line of `crm_simulate`.
 #[derive(Clone, Debug)]
 pub(crate) struct Oracle {
-    /// The program, or the directory of its system.
+    /// The name of the program, or the path of its `chroot` directory.
     pub(crate) name: String,
-    /// The directory of its system, if that is another one.
+    /// The `chroot` directory, or `None` if the program runs directly.
     root: Option<PathBuf>,
-    /// Pacemaker 3.0 or later: what changed since 2.1.5 must be the same, too.
+    /// `true` for Pacemaker 3.0 or later. Behavior that changed after 2.1.5 must then match too.
     pub(crate) newer: bool,
 }
 
 impl Oracle {
-    /// Finds the program that `SYSTOLE_ORACLE` names, else the installed one; the reason if it cannot be asked.
+    /// Finds the program in `SYSTOLE_ORACLE`, or else the installed `crm_simulate`.
+    ///
+    /// # Errors
+    /// Returns an error if the program cannot run or has an unsupported version.
     pub(crate) fn find() -> Result<Self, String> {
         let named = std::env::var("SYSTOLE_ORACLE").ok();
         let name = named.clone().unwrap_or_else(|| "crm_simulate".to_owned());
@@ -37,7 +40,7 @@ impl Oracle {
         Ok(oracle)
     }
 
-    /// A directory for a profile's files that the program can see.
+    /// Returns a working directory for `profile` that the oracle can access.
     pub(crate) fn directory(&self, profile: &str) -> PathBuf {
         match &self.root {
             Some(root) => root.join("tmp").join(format!("systole-differential-{profile}")),
@@ -47,7 +50,7 @@ impl Oracle {
         }
     }
 
-    /// The command that runs the program in a directory.
+    /// Returns the command line that runs the oracle in `directory`.
     pub(crate) fn words(&self, directory: &Path) -> Vec<String> {
         let Some(root) = &self.root else { return vec![self.name.clone()] };
         let inside = Path::new("/").join(directory.strip_prefix(root).unwrap_or(Path::new("")));

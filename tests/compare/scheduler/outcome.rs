@@ -1,25 +1,26 @@
-//! What a scheduler makes of a document, as far as versions can be compared.
+//! The parts of a scheduler's output that can be compared across versions.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
-/// The comparable part of one run.
+/// The comparable output of one scheduler run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Outcome {
-    /// Lines of the graph for dot, blocked actions included.
+    /// The lines of the DOT graph, including blocked actions.
     dot: BTreeSet<String>,
-    /// Scores without the names of the functions that printed them.
+    /// The scores, without the names of the functions that printed them.
     scores: BTreeSet<String>,
     /// The executed steps.
     steps: Vec<String>,
-    /// The plan can't be carried out to its end.
+    /// `true` if the transition cannot run to completion.
     pub(crate) stuck: bool,
-    /// What the graph tells agents of each action, notifications among it.
+    /// The attributes that the graph passes to the agent of each action, including notification
+    /// data.
     details: BTreeSet<String>,
 }
 
-/// An ordering of two actions, as the graph for dot names them.
+/// An ordering between two actions, identified by their names in the DOT graph.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Edge {
     pub(crate) first: String,
@@ -27,25 +28,26 @@ pub(crate) struct Edge {
     line: String,
 }
 
-/// Seconds of CPU that a run may take: some versions to compare make 2.1.5 go round for ever.
+/// The CPU time limit of a run. Some version comparisons make Pacemaker 2.1.5 loop forever.
 const CPU_SECONDS: &str = "--cpu=5";
 
-/// What is said of a plan that can't be carried out to its end.
+/// The message printed for a transition that cannot run to completion.
 const STUCK: &str = "An invalid transition was produced";
 
-/// Has a program see nothing of the machine it runs on but a directory.
+/// Sets the working directory and environment of `command` so that the host's settings do not
+/// affect it.
 pub(crate) fn apart<'a>(command: &'a mut Command, directory: &Path) -> &'a mut Command {
     command
         .current_dir(directory)
         .env_remove("CIB_file")
         .env("CIB_shadow_dir", directory)
-        // some versions leave a file there for each digest that differs
+        // Some Pacemaker versions write a temporary file for each digest mismatch.
         .env("TMPDIR", directory)
         .env("LC_ALL", "C")
         .env("TZ", "UTC")
 }
 
-/// Runs a program that is called like `crm_simulate`.
+/// Runs a `crm_simulate`-compatible program on a CIB and parses its output.
 pub(crate) fn of(program: &[String], directory: &Path, document: &str) -> Result<Outcome, String> {
     let file = |name: &str| directory.join(name);
     let (input, dot, graph) = (file("cib.xml"), file("dot"), file("graph.xml"));
@@ -54,14 +56,14 @@ pub(crate) fn of(program: &[String], directory: &Path, document: &str) -> Result
     command
         .arg(CPU_SECONDS)
         .args(program)
-        // (as seen from the directory, which may have another name for the program)
+        // Use relative paths, because the directory has a different path inside a `chroot`.
         .args(["-x", "cib.xml", "-D", "dot", "-G", "graph.xml", "-S", "-s"]);
     let output = apart(&mut command, directory)
         .output()
         .map_err(|error| format!("{}: {error}", program[0]))?;
     let text = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
-    // what waits for itself is never done
+    // An ordering cycle prevents the transition from completing, which is a valid outcome here.
     let stuck = text.contains(STUCK) || errors.contains(STUCK);
     if !output.status.success() && !stuck {
         let last = errors.lines().last().unwrap_or_default();
@@ -79,8 +81,10 @@ pub(crate) fn of(program: &[String], directory: &Path, document: &str) -> Result
     })
 }
 
-/// What the transition graph has of each action beside its name. How urgent it is does not count:
-/// 2.1.5 takes the promotion score of an instance for its priority.
+/// Collects the attributes of each action in the transition graph.
+///
+/// Priorities are ignored, because Pacemaker 2.1.5 uses an instance's promotion score as its
+/// priority.
 fn details(graph: &cib::Element) -> BTreeSet<String> {
     let mut all = BTreeSet::new();
     for synapse in graph.children_named("synapse") {
@@ -89,9 +93,10 @@ fn details(graph: &cib::Element) -> BTreeSet<String> {
             let part = |name: &str| action.get(name).unwrap_or_default();
             let of = format!("{} {}", part("operation_key"), part("on_node"));
             for child in action.children() {
-                // (what reads the feature set is told it elsewhere now)
+                // Ignore the feature set, which is now passed to its readers in another way.
                 let told = child.attributes().filter(|(name, _)| *name != "crm_feature_set");
-                // 2.1.5 gives the deletion of a history no `on-fail`; 3.0.2 does (`shutdown-lock-expiration`)
+                // Pacemaker 3.0.2 sets `on-fail` on a history deletion, but 2.1.5 does not (see the
+                // case `shutdown-lock-expiration`).
                 let is_deletion = part("operation") == "lrm_delete";
                 for (name, value) in
                     told.filter(|(name, _)| !is_deletion || *name != "CRM_meta_on_fail")
@@ -104,13 +109,15 @@ fn details(graph: &cib::Element) -> BTreeSet<String> {
     all
 }
 
-/// A line without what only lays it out.
+/// Trims `line` and collapses each run of whitespace to one space.
 fn plain(line: &str) -> String {
     line.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// A line of the scores listing without its function; promotion scores have none, and those of
-/// instances that run nowhere are told otherwise by each version.
+/// Normalizes a line of the score listing by removing the function name, if any.
+///
+/// Returns `None` for the promotion score of an unassigned instance, which each version prints
+/// differently.
 fn score(line: &str) -> Option<String> {
     if line.contains(" promotion score ") {
         let line = plain(line.trim_start().trim_start_matches("* "));
@@ -120,14 +127,15 @@ fn score(line: &str) -> Option<String> {
     Some(plain(rest).replace(" allocation score", " score"))
 }
 
-/// The executed steps, in any order; with scores, 2.1.5 leaves out headings and bullets.
+/// Returns the executed steps, sorted. Headings and bullets are optional, because Pacemaker 2.1.5
+/// omits them when it prints scores.
 fn steps(text: &str) -> Vec<String> {
     let kinds = ["Resource action: ", "Pseudo action: ", "Cluster action: ", "Fencing "];
     let mut steps: Vec<String> = text
         .lines()
         .map(|line| plain(line).trim_start_matches("* ").to_owned())
         .filter(|line| kinds.iter().any(|kind| line.starts_with(kind)))
-        // (a resource may be called that, too)
+        // A resource may also be named `Fencing`.
         .filter(|line| {
             !line.starts_with("Fencing ") || line.ends_with(')') && !line.contains("(stonith:")
         })
@@ -137,7 +145,7 @@ fn steps(text: &str) -> Vec<String> {
 }
 
 impl Outcome {
-    /// The orderings.
+    /// Returns the orderings in the DOT graph.
     pub(crate) fn edges(&self) -> impl Iterator<Item = Edge> + '_ {
         self.dot.iter().filter_map(|line| {
             let mut names = line.split('"').skip(1).step_by(2);
@@ -147,7 +155,7 @@ impl Outcome {
         })
     }
 
-    /// Takes some of the scores out.
+    /// Removes the score lines that match the predicate.
     pub(crate) fn drop_scores(&mut self, some: impl Fn(&str) -> bool) {
         self.scores.retain(|line| !some(line));
     }
@@ -156,17 +164,16 @@ impl Outcome {
         self.dot.remove(&edge.line);
     }
 
-    /// The plan alone.
     pub(crate) fn without_scores(self) -> Self {
         Self { scores: BTreeSet::new(), ..self }
     }
 
-    /// All but what agents are told.
+    /// Removes the attributes that are passed to agents.
     pub(crate) fn without_details(self) -> Self {
         Self { details: BTreeSet::new(), ..self }
     }
 
-    /// What only one of the two has: `-` is the other program's, `+` is ours.
+    /// Returns a diff of two outcomes. `-` marks the oracle's lines and `+` marks Systole's.
     pub(crate) fn difference(&self, ours: &Self) -> String {
         let mut out = String::new();
         if self.stuck != ours.stuck {

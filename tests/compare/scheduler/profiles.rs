@@ -1,4 +1,4 @@
-//! What the documents of each profile are made of, and what is compared of their plans.
+//! The test profiles. Each lists the features of its generated CIBs and the results to compare.
 
 use crate::dice::Dice;
 use crate::draft::Draft;
@@ -7,24 +7,23 @@ use crate::{
     made_remote, made_resources, made_rules, made_status, made_templates,
 };
 
-/// Adds something random to a document.
+/// A function that adds random elements to a draft CIB.
 pub(crate) type Feature = fn(&mut Draft, &mut Dice);
 
-/// What must be the same.
+/// The results that must match between the two programs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Compared {
-    /// Scores and plan.
+    /// The scores and the plan.
     All,
-    /// The plan only: chains of colocations are added up in another way since 2.1.5.
+    /// The plan only, because the scoring of colocation chains changed after Pacemaker 2.1.5.
     Plan,
-    /// The plan, and what agents are told with each action: notifications.
+    /// The plan and the attributes passed to agents, such as notification data.
     PlanAndDetails,
-    /// What is said and stored when events are pretended and the plan is carried out on paper, and the
-    /// plan that follows.
+    /// The output and saved CIB of a simulation with injected events, and the next plan.
     Simulation,
 }
 
-/// What documents are made of: each profile is one test.
+/// The name, compared results and features of each profile. Each profile is one test.
 pub(crate) const PROFILES: &[(&str, Compared, &[Feature])] = &[
     (
         "primitives",

@@ -1,13 +1,13 @@
-//! Makes a document that shows something smaller, as long as it still shows it.
+//! Shrinks a failing CIB to a minimal one that still fails.
 
 use cib::{Content, Element};
 
 use crate::altered::is_state;
 
-/// How many smaller documents are tried: enough for what the generator makes, and an end.
+/// The maximum number of candidates to try. It is large enough for generated CIBs.
 const TRIES_MAX: usize = 800;
 
-/// Elements that every document has.
+/// The structural elements that are never removed.
 const FRAME: [&str; 8] = [
     "cib",
     "configuration",
@@ -19,10 +19,10 @@ const FRAME: [&str; 8] = [
     "lrm_resources",
 ];
 
-/// Removes elements, the outer ones first, while `shows` holds.
+/// Removes elements, outermost first, as long as `shows` returns `true` for the result.
 pub(crate) fn smallest(document: Element, shows: &mut dyn FnMut(&Element) -> bool) -> Element {
     let mut best = document;
-    // (a case from elsewhere need not have been)
+    // A CIB that was not generated may be inconsistent from the start.
     let stays_sound = sound(&best);
     let mut tries = 0;
     loop {
@@ -47,7 +47,8 @@ pub(crate) fn smallest(document: Element, shows: &mut dyn FnMut(&Element) -> boo
     }
 }
 
-/// The document without its element number `at`, counted from the top; none if that has to stay.
+/// Returns a copy of the CIB without the element at index `at` in document order, or `None` if that
+/// element must stay.
 fn without(document: &Element, at: usize) -> Option<Element> {
     let element = document.descendants().nth(at)?;
     if FRAME.contains(&element.name()) || element.descendants().any(is_fixed) {
@@ -59,13 +60,14 @@ fn without(document: &Element, at: usize) -> Option<Element> {
     Some(copy)
 }
 
-/// Tells whether a setting has to stay: its default depends on how Pacemaker was built.
+/// Returns `true` for a setting that must stay because its default depends on Pacemaker's build
+/// options.
 fn is_fixed(element: &Element) -> bool {
     element.get("name") == Some("concurrent-fencing")
 }
 
-/// Tells whether a document still makes sense: no empty collections, no constraints of what is
-/// not there, no histories of it, no status of nodes that are not there.
+/// Returns `true` if the CIB has no empty collective resources, and no constraint or status entry
+/// that refers to a missing resource or node.
 fn sound(document: &Element) -> bool {
     let Some(resources) = document.at(&["configuration", "resources"]) else { return true };
     let filled = resources
@@ -81,7 +83,7 @@ fn sound(document: &Element) -> bool {
         });
         contained && (reached || bundle.child("primitive").is_none())
     });
-    // a rule of nothing is refused by the schema, and says nothing
+    // The schema rejects an empty rule.
     let ruled = document
         .descendants()
         .filter(|element| element.name() == "rule")
@@ -145,7 +147,7 @@ fn remove(parent: &mut Element, left: &mut usize) -> bool {
     false
 }
 
-/// Shrinking keeps what matters, and what that needs, and drops the rest.
+/// Tests that shrinking keeps only the required elements and their dependencies.
 pub(crate) fn check() -> Result<(), String> {
     let document = cib::parse(
         "<cib><configuration><nodes><node id='1' uname='n'/><node id='2' uname='o'/></nodes>\

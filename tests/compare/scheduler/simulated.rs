@@ -1,27 +1,26 @@
-//! What comes of a document when events are pretended and the plan is carried out on paper: the report of it, and
-//! the document that is stored then.
+//! Runs a simulation with injected events and collects its output and the resulting CIB.
 
 use std::path::Path;
 use std::process::Command;
 
 use cib::Element;
 
-/// Seconds of CPU that a run may take.
+/// The CPU time limit of a run.
 const CPU_SECONDS: &str = "--cpu=5";
 
-/// The comparable part of one simulation.
+/// The comparable output of one simulation.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Simulated {
-    /// What is said, in order, but for the summary of the plan, which is in each version's own words.
+    /// The output lines, without the transition summary, whose wording depends on the version.
     said: Vec<String>,
-    /// The status that is stored, an element a line.
+    /// The saved status section, one element per line.
     status: Vec<String>,
-    /// The document that was planned on, and the one that is stored.
+    /// The CIB that the scheduler received. `output` is the CIB after the simulation.
     pub(crate) input: String,
     pub(crate) output: String,
 }
 
-/// Simulates a document with a program that is called like `crm_simulate`.
+/// Simulates `events` on a CIB with a `crm_simulate`-compatible program.
 pub(crate) fn of(
     program: &[String],
     directory: &Path,
@@ -55,8 +54,10 @@ pub(crate) fn of(
     Ok(Simulated { said: said(&String::from_utf8_lossy(&ran.stdout)), status, input, output })
 }
 
-/// Reads what a simulation has stored, without what Pacemaker has put there for its own use: the connections that
-/// guests imply, which it would have twice, and marks of failures that have expired.
+/// Parses a CIB saved by a simulation and removes Pacemaker's internal additions.
+///
+/// These are the markers of expired failures, and the implicit connection resources of guest nodes,
+/// which would be duplicated on the next run.
 pub(crate) fn stored(text: &str) -> Result<Element, cib::ParseError> {
     fn unmark(element: &mut Element) {
         if element.get("op-restart-digest") == Some("calculated-failure-timeout") {
@@ -73,7 +74,7 @@ pub(crate) fn stored(text: &str) -> Result<Element, cib::ParseError> {
     Ok(document)
 }
 
-/// The report without the summary, numbers of actions and the time of day.
+/// Returns the output lines without the transition summary, action numbers and timestamps.
 fn said(text: &str) -> Vec<String> {
     let mut planned = false;
     let mut all = Vec::new();
@@ -94,8 +95,9 @@ fn said(text: &str) -> Vec<String> {
                 let rest = rest.split_once(' ').map_or("", |(_, rest)| rest);
                 format!("{start}action {rest}")
             }
-            // (what is in maintenance is but unmanaged to 2.1.5, and of a whole it tells that first;
-            // `rsc-maintenance` has `disabled, maintenance`)
+            // Pacemaker 2.1.5 prints `unmanaged` instead of `maintenance`, and lists that flag
+            // first for a collective resource. Compare `disabled, maintenance` in the case
+            // `rsc-maintenance`.
             _ if line.contains("):\t") || line.ends_with("):") => {
                 let line = line.trim_end().replace("maintenance", "unmanaged");
                 line.replace("unmanaged, disabled", "disabled, unmanaged")
@@ -107,11 +109,12 @@ fn said(text: &str) -> Vec<String> {
     all
 }
 
-/// Attributes of entries that say when or by what version they were made; the node is not named by 2.1.5.
+/// The history attributes that depend on the time or the version. Pacemaker 2.1.5 does not write
+/// `on_node`.
 const FLEETING: [&str; 5] =
     ["crm_feature_set", "transition-key", "transition-magic", "last-rc-change", "on_node"];
 
-/// What 3.0.0 leaves in an entry that it has put into a history, for its own use.
+/// Internal attributes that Pacemaker 3.0.0 leaves in an injected history entry.
 const LEFT_OVER: [&str; 2] = ["uname", "rsc-id"];
 
 fn flatten(element: &Element, path: &str, out: &mut Vec<String>) {
@@ -134,9 +137,11 @@ fn flatten(element: &Element, path: &str, out: &mut Vec<String>) {
 }
 
 impl Simulated {
-    /// Leaves out what may differ of how often each operation has failed. To 2.1.5 every pretended failure counts once,
-    /// also a start or stop that the controller would count for ever. Since 3.0 the counts of all nodes have the
-    /// same id, which no document may have.
+    /// Removes the parts of fail counts that differ between versions.
+    ///
+    /// Pacemaker 2.1.5 counts every injected failure as 1, even a failed start or stop, which the
+    /// controller counts as `INFINITY`. Pacemaker 3.0 gives the fail counts of all nodes the same
+    /// id, which is invalid in a CIB.
     pub(crate) fn remove_fail_counts(&mut self, newer: bool) {
         let counts =
             |line: &String| ["fail-count-", "last-failure-"].iter().any(|it| line.contains(it));
@@ -152,7 +157,8 @@ impl Simulated {
         }
     }
 
-    /// What only one of the two has: `-` is the other program's, `+` is ours.
+    /// Returns a diff of two simulations, or `None` if they match. `-` marks the oracle's lines and
+    /// `+` marks Systole's.
     pub(crate) fn difference(&mut self, ours: &mut Self) -> Option<String> {
         crate::listing::remove_allowed(&mut self.said, &mut ours.said);
         let mut out = String::new();

@@ -1,13 +1,15 @@
-//! The events that every row goes through.
+//! The sequence of events applied to every test case (a row of `rows.txt`).
 
-/// A change that is made to both pairs. Events without a node in their name happen to node 1.
+/// An event applied to both the keepalived pair and the Systole pair. It affects node 1 unless the
+/// variant specifies a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Event {
     Import,
     /// The checks of a node begin to fail, and its tracked files change from 0 to 1 and -1.
     Fail(usize),
     Recover(usize),
-    /// A link loses its carrier. Link 0 carries the cluster's messages and, in most rows, the advertisements.
+    /// A link loses its carrier. Link 0 carries the cluster traffic and, in most test cases, the
+    /// VRRP advertisements.
     LinkDown(usize),
     LinkUp(usize),
     Stop,
@@ -48,7 +50,7 @@ impl Event {
         }
     }
 
-    /// Tells whether the event starts keepalived on node 0 or 1.
+    /// Returns `true` if the event starts keepalived on `node` (0 or 1).
     pub(super) fn starts(self, node: usize) -> bool {
         self == Self::Import || (node == 0 && matches!(self, Self::Start | Self::PowerOn))
     }

@@ -1,7 +1,8 @@
 //! Compares an imported keepalived pair with Debian's keepalived.
 //!
-//! A batch of rows from `rows.txt` becomes one pair of files. Two hosts run the files under keepalived, and two hosts
-//! import them. After each event, both pairs must have the same addresses, routes and notify calls.
+//! Each row of `rows.txt` is a test case. A batch of rows is combined into one `keepalived.conf`
+//! per node. Two hosts run these files under keepalived, and two other hosts import them. After
+//! each event, both pairs must have the same addresses, routes and notify calls.
 //!
 //! `SYSTOLE_KEEPALIVED` selects the rows: a seed, row names separated by commas, or `all`.
 
@@ -23,13 +24,15 @@ const SELECTION: &str = "SYSTOLE_KEEPALIVED";
 const DEFAULT_SEED: &str = "1";
 const ROWS_PER_SEED: usize = 10;
 
-/// keepalived completes a transition within one check interval and four advertisement intervals.
+/// The maximum duration of a keepalived state transition: one check interval plus four
+/// advertisement intervals.
 const TRANSITION: Duration = Duration::from_secs(3);
 
-/// The pairs must agree for this long without a change. It is longer than four advertisement intervals.
+/// The time for which both pairs must agree without any change. It exceeds four advertisement
+/// intervals.
 const STABLE: Duration = Duration::from_secs(2);
 
-/// A difference is final when neither pair has changed for this long.
+/// The time without any change on either pair after which a difference counts as a failure.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The timeout after the first difference, when the test has already failed.
@@ -40,7 +43,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const SELECTED: &[(&str, fn() -> Told)] =
     &[("an_import_behaves_like_keepalived", || compare(&selected()?))];
 
-/// The whole table is too large for one pair of files and for the time limit of one story.
+/// The tests that together cover all rows. One test with all rows would exceed the file size and
+/// time limits.
 const PARTS: &[(&str, fn() -> Told)] = &[
     ("an_import_behaves_like_keepalived_part_1", || compare(&part(0)?)),
     ("an_import_behaves_like_keepalived_part_2", || compare(&part(1)?)),
@@ -54,14 +58,14 @@ pub(crate) fn stories() -> &'static [(&'static str, fn() -> Told)] {
     if selection() == "all" { PARTS } else { SELECTED }
 }
 
-/// Names the package that a story of this module lacks.
+/// Returns the missing package of a test and how to install it, or `None` if the test can run.
 pub(crate) fn missing(story: &str) -> Option<String> {
     let is_ours = stories().iter().any(|(name, _)| *name == story);
     (is_ours && lab::enter::find_program("keepalived").is_none())
         .then(|| "keepalived is not installed; on Debian: apt-get install keepalived".to_owned())
 }
 
-/// Checks that docs/old-keys.md lists every deliberate difference of the table.
+/// Checks that `docs/old-keys.md` describes every intentional difference listed in `rows.txt`.
 pub(crate) fn check_documentation() -> Told {
     let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/old-keys.md"))?;
     let mut absent = Vec::new();
@@ -91,14 +95,15 @@ fn selected() -> Told<Vec<Row>> {
     selection.split(',').map(named).collect()
 }
 
-/// Rows with delays come last, so that only the last part waits for them.
+/// Returns the rows of one part. Rows with delays are sorted last, so that only the last part is
+/// slow.
 fn part(number: usize) -> Told<Vec<Row>> {
     let mut rows = table::read()?;
     rows.sort_by_key(|row| row.delay);
     Ok(rows.chunks(rows.len().div_ceil(PARTS.len())).nth(number).unwrap_or_default().to_vec())
 }
 
-/// A row whose observations differ after an event.
+/// A test case in which Systole and keepalived differ after an event.
 struct Difference<'a> {
     row: &'a str,
     event: Event,
@@ -114,7 +119,7 @@ fn compare(rows: &[Row]) -> Told {
             let timeout = if differences.is_empty() { TIMEOUT } else { SHORT_TIMEOUT };
             pairs::apply(world, event, transition(rows))?;
             differences.extend(settle(world, rows, event, timeout)?);
-            // a story that exceeds its time limit shows only the logs
+            // Log the differences now, because a test that times out shows only the logs.
             let log = lab::enter::directory().join("differences.log");
             Told::Ok(std::fs::write(log, report(&mut differences))?)
         });
@@ -178,7 +183,8 @@ fn differences<'a>(
     differences
 }
 
-/// Appends keepalived's observations to a file that a failed story keeps with the hosts' disks.
+/// Appends keepalived's observations to a file that is kept with the hosts' disks if the test
+/// fails.
 fn log(rows: &[Row], event: Event, keepalived: &Observations) -> Told {
     let path = lab::enter::directory().join("keepalived.txt");
     let mut file = std::fs::OpenOptions::new().create(true).append(true).open(path)?;
@@ -194,7 +200,7 @@ fn report(differences: &mut [Difference<'_>]) -> String {
     differences.sort_by_key(|difference| difference.row);
     let mut text = String::new();
     for differences in differences.chunk_by(|one, other| one.row == other.row) {
-        // writing to a String cannot fail
+        // Writing to a `String` cannot fail.
         let _infallible = writeln!(text, "{SELECTION}={}", differences[0].row);
         for Difference { event, keepalived, systole, .. } in differences {
             for (program, [one, two]) in [("keepalived", keepalived), ("systole", systole)] {

@@ -1,4 +1,4 @@
-//! The addresses, routes and script calls of a node, sorted by row.
+//! The addresses, routes and script calls observed on a node, grouped by test case (row).
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -6,10 +6,10 @@ use std::fmt;
 /// The observations of the two nodes of a pair, by row number.
 pub(super) type Observations = BTreeMap<usize, [Observation; 2]>;
 
-/// The state of one row on one node.
+/// The observed state of one test case (row) on one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Observation {
-    /// Addresses, routes, and the user and arguments of a recording check.
+    /// The addresses and routes, plus the user and arguments recorded by a check script.
     pub(super) state: Vec<String>,
     /// The notify calls since the last event.
     pub(super) calls: Vec<String>,
@@ -22,7 +22,8 @@ impl fmt::Display for Observation {
     }
 }
 
-/// Adds the output of `control observe` on one node. `has_started` says that the last event started this node.
+/// Parses the output of `control observe` on one node into `observations`. `has_started` is `true`
+/// if the last event started this node.
 pub(super) fn add(observations: &mut Observations, node: usize, output: &str, has_started: bool) {
     for line in output.lines() {
         let words: Vec<&str> = line.split_whitespace().collect();
@@ -39,7 +40,8 @@ pub(super) fn add(observations: &mut Observations, node: usize, output: &str, ha
     for nodes in observations.values_mut() {
         let Observation { state, calls } = &mut nodes[node];
         state.sort();
-        // keepalived runs the scripts of one transition in parallel, so only the calls of one script have an order
+        // Keepalived runs the scripts of a transition in parallel, so only calls to the same script
+        // have a defined order.
         calls.sort_by_key(|call| caller(call).to_owned());
         if has_started {
             hide_first_priorities(calls);
@@ -47,14 +49,15 @@ pub(super) fn add(observations: &mut Observations, node: usize, output: &str, ha
     }
 }
 
-/// The last two digits of an address are the row's number.
+/// Returns the row number and a description of an address. The row number is the last two digits of
+/// the address.
 fn address_of(line: &str, device: &str, address: &str) -> (Option<usize>, String) {
     let last = address.split(['.', '/']).nth(3).and_then(|last| last.parse::<usize>().ok());
     let label = line.split('\\').next().and_then(|line| line.split_whitespace().last());
     (last.map(|last| last % 100), format!("{address} on {}", label.unwrap_or(device)))
 }
 
-/// The destination of a row's route is in 10.NUMBER.0.0/16.
+/// Returns the row number and a description of a route. Row N uses destinations in `10.N.0.0/16`.
 fn route_of(words: &[&str]) -> (Option<usize>, String) {
     let destination = words.iter().take(2).find_map(|word| word.strip_prefix("10."));
     let row = destination.and_then(|rest| rest.split('.').next()?.parse().ok());
@@ -76,7 +79,8 @@ fn caller(call: &str) -> &str {
     call.rsplitn(3, ' ').last().filter(|_| has_state).unwrap_or(call)
 }
 
-/// keepalived's first BACKUP has the priority before or after the first checks, depending on timing.
+/// Masks the priority in each script's first BACKUP call. Depending on timing, keepalived reports
+/// the priority from before or after the first checks.
 fn hide_first_priorities(calls: &mut [String]) {
     for calls in calls.chunk_by_mut(|one, other| caller(one) == caller(other)) {
         if let Some((before, _)) = calls[0].split_once(" [BACKUP] ") {

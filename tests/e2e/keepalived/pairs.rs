@@ -1,4 +1,5 @@
-//! Two pairs of hosts on separate networks with the same files: one runs Systole, the other one keepalived.
+//! Two pairs of hosts with the same configuration files on separate networks. One pair runs Systole
+//! and the other runs keepalived.
 
 use std::time::{Duration, Instant};
 
@@ -43,7 +44,7 @@ pub(super) fn prepare(world: &World, rows: &[Row]) -> Told {
 
 fn after_boot(world: &World, host: usize) -> Told {
     if KEEPALIVED.contains(&host) {
-        // the lab names a bridge port pHOST-BOOT-LINK
+        // The lab names its bridge ports `pHOST-BOOT-LINK`.
         let prefix = format!("p{}-", host + 1);
         for link in 0..LINKS {
             let ports = ip(&format!("-brief link show up master br{link}"))?;
@@ -60,7 +61,8 @@ fn control(world: &World, host: usize, arguments: &str) -> Told<String> {
     Ok(world.cluster.must(host, &format!("sh /etc/keepalived/control {arguments}"))?.stdout)
 }
 
-/// Applies an event to both pairs. A lone keepalived needs at most `transition` to become the master.
+/// Applies an event to both pairs. `transition` is the maximum time that a lone keepalived needs to
+/// become master.
 pub(super) fn apply(world: &mut World, event: Event, transition: Duration) -> Told {
     for host in [SYSTOLE, KEEPALIVED].concat() {
         if world.host(host).is_up() {
@@ -113,7 +115,8 @@ fn on_both(action: impl FnMut(Pair) -> Told) -> Told {
     [KEEPALIVED, SYSTOLE].into_iter().try_for_each(action)
 }
 
-/// Reads the state of all rows on a pair. A host without power has no addresses and no calls.
+/// Reads the state of all test cases on a pair of hosts. A powered-off host has no addresses and no
+/// calls.
 pub(super) fn observe(world: &World, pair: Pair, rows: &[Row], event: Event) -> Told<Observations> {
     let mut observations: Observations =
         table::numbered(rows).map(|(number, _)| (number, Default::default())).collect();

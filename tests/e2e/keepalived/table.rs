@@ -9,11 +9,11 @@ use crate::world::{Told, want, wrong};
 /// The number of the first row of a batch. All numbers have two digits.
 const FIRST_NUMBER: usize = 10;
 
-/// One pair of configuration fragments.
+/// A test case from `rows.txt`, with the configuration fragments for both nodes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Row {
     pub(super) name: String,
-    /// The longest time that the row's own settings add to a transition.
+    /// The maximum time that this test case's settings add to a state transition.
     pub(super) delay: Duration,
     pub(super) exceptions: Vec<Exception>,
     lines: Vec<String>,
@@ -23,13 +23,13 @@ pub(super) struct Row {
 #[derive(Clone, Debug)]
 pub(super) struct Exception {
     pub(super) events: Vec<Event>,
-    /// Addresses and routes must still agree.
+    /// `true` if only the notify calls may differ. Addresses and routes must still match.
     pub(super) only_calls: bool,
-    /// The words with which docs/old-keys.md describes the difference.
+    /// The text in `docs/old-keys.md` that describes the difference.
     pub(super) documentation: String,
 }
 
-/// Returns the path of a file beside this module.
+/// Returns the path of a file in this module's directory.
 pub(super) fn path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/e2e/keepalived").join(name)
 }
@@ -74,7 +74,7 @@ fn exception(text: &str, only_calls: bool) -> Told<Exception> {
     Ok(Exception { events, only_calls, documentation: documentation.to_owned() })
 }
 
-/// Pairs the rows of a batch with the numbers that replace `@`.
+/// Numbers the rows of a batch. Each number replaces the placeholder `@` in its row.
 pub(super) fn numbered(rows: &[Row]) -> impl Iterator<Item = (usize, &Row)> {
     (FIRST_NUMBER..).zip(rows)
 }
@@ -95,7 +95,7 @@ pub(super) fn configuration(rows: &[Row], node: usize) -> String {
             blocks.push(format!("# {}\n{block}\n", row.name));
         }
     }
-    // keepalived applies global_defs only to the blocks that follow
+    // Keepalived applies `global_defs` only to the blocks that follow it.
     blocks.sort_by_key(|block| !block.contains("\nglobal_defs "));
     blocks.concat()
 }
@@ -114,7 +114,7 @@ fn for_node(line: &str, node: usize) -> String {
     text + rest
 }
 
-/// Adds the settings that a `vrrp_instance` leaves out.
+/// Adds default values for the settings that a `vrrp_instance` block omits.
 fn with_defaults(block: &str, instance: usize, node: usize) -> String {
     let id = ["@", "1@"][instance];
     let defaults = [

@@ -1,4 +1,4 @@
-//! How long a plan takes, per shape and state, on a cluster of the usual size and on a large one.
+//! Benchmarks the scheduler for each cluster shape and state, on a typical and on a large cluster.
 
 use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
 use ladder::{Shape, State, Wish};

@@ -1,4 +1,4 @@
-//! Clusters of any size as documents with a status, the same text for the same wish.
+//! Deterministically generates CIBs, including the status section, for clusters of any size.
 
 /// What the cluster is made of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum, serde::Serialize)]
@@ -28,20 +28,20 @@ pub enum State {
     Stopped,
 }
 
-/// A cluster to be written down.
+/// The specification of a cluster to generate.
 #[derive(Clone, Copy, Debug, serde::Serialize)]
 pub struct Wish {
-    /// What it is made of.
+    /// The kinds of resources and constraints.
     pub shape: Shape,
-    /// What it is going through.
+    /// The state of the nodes and resources.
     pub state: State,
-    /// How many nodes, from 1.
+    /// The number of nodes, at least 1.
     pub nodes: usize,
-    /// How many primitives run when all runs, instances of clones counted one by one.
+    /// The number of primitives. Each clone instance counts as one.
     pub resources: usize,
 }
 
-/// Writes the cluster as a document of `validate-with="none"`: no schema is loaded for it.
+/// Generates the CIB of a cluster. It has `validate-with="none"`, so no schema is loaded for it.
 pub fn document(wish: &Wish) -> String {
     let mut writer = Writer {
         wish: *wish,
@@ -59,9 +59,9 @@ struct Writer {
     wish: Wish,
     resources: String,
     constraints: String,
-    /// The histories, a text a node.
+    /// The operation history XML of each node.
     history: Vec<String>,
-    /// How many homes were given away: the next one is this, modulo nodes.
+    /// The number of placements so far, used to assign nodes round-robin.
     homes: usize,
     calls: u64,
 }
@@ -88,8 +88,8 @@ impl Writer {
             if made >= resources {
                 break;
             }
-            // three in a group, two that belong together, two with a preference, a loner; a clone
-            // in every fourth block
+            // Each block has a group of three, a colocated pair, two resources with a location
+            // preference and one unconstrained resource. Every fourth block also has a clone.
             let home = self.home();
             self.resources.push_str(&format!("<group id=\"g{block}\">"));
             for member in 0..3 {
@@ -144,7 +144,7 @@ impl Writer {
         }
     }
 
-    /// `then` runs with and after `first`.
+    /// Adds constraints that colocate `then` with `first` and order it after `first`.
     fn pair(&mut self, first: &str, then: &str) {
         self.constraints.push_str(&format!(
             "<rsc_colocation id=\"with-{then}\" rsc=\"{then}\" with-rsc=\"{first}\" score=\"INFINITY\"/>\
@@ -190,7 +190,7 @@ impl Writer {
         ));
     }
 
-    /// Writes what happened to a resource on a node.
+    /// Writes the operation history of a resource on a node.
     fn operations(&mut self, id: &str, node: usize, role: Role) {
         if self.wish.state == State::Stopped {
             return;
@@ -217,7 +217,8 @@ impl Writer {
         self.calls += 1;
         let call = self.calls;
         let key = format!("{call}:1:{rc}:11111111-2222-3333-4444-555555555555");
-        // of no parameters; monitors digest their timeout, too
+        // These are the digests of an empty parameter list. A monitor's digest also covers its
+        // timeout.
         let digest = match interval_ms {
             0 => "f2317cad3d54cec5d7d7aa7d0bf35cf8",
             _ => "4811cef7f7f94e3a35a70be7916cb2fd",
@@ -228,7 +229,7 @@ impl Writer {
              transition-key=\"{key}\" transition-magic=\"0:{rc};{key}\" call-id=\"{call}\" \
              rc-code=\"{rc}\" op-status=\"0\" interval=\"{interval_ms}\" last-rc-change=\"1700000000\" \
              exec-time=\"10\" queue-time=\"0\" op-digest=\"{digest}\"/>",
-            // of what is not repeated, the last one is kept
+            // The history keeps only the last non-recurring operation.
             name = if interval_ms == 0 { "last" } else { task },
         ));
     }
@@ -275,7 +276,7 @@ impl Writer {
         let clones = self.wish.resources.div_ceil(self.wish.nodes);
         let scores: String = (0..clones)
             .map(|n| {
-                // the node that is promoted is the one with the highest score
+                // Give the highest score to the node on which the clone is promoted.
                 let score = if n % self.wish.nodes + 1 == node { 10 } else { 5 };
                 format!("<nvpair id=\"s{node}-c{n}\" name=\"master-c{n}\" value=\"{score}\"/>")
             })
@@ -287,7 +288,7 @@ impl Writer {
     }
 }
 
-/// What a resource does on a node.
+/// The role of a resource on a node.
 #[derive(Clone, Copy)]
 enum Role {
     Stopped,

@@ -1,4 +1,5 @@
-//! Measures the scheduler on clusters of growing size against an installed `crm_simulate`.
+//! Compares the scheduler's performance with an installed `crm_simulate` on clusters of increasing
+//! size.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -56,14 +57,14 @@ enum Wrong {
     Output(#[from] std::io::Error),
 }
 
-/// What one run took.
+/// The CPU time and peak memory of one run.
 #[derive(Clone, Copy, Debug, serde::Serialize, serde::Deserialize)]
 struct Effort {
     cpu_ms: f64,
     peak_kib: i64,
 }
 
-/// The figures of one document.
+/// The measurements for one generated CIB.
 #[derive(Debug, serde::Serialize)]
 struct Rung {
     #[serde(flatten)]
@@ -87,14 +88,14 @@ fn main() -> ExitCode {
     match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(wrong) => {
-            // nothing is left to tell a closed standard error
+            // A failure to write to stderr cannot be reported.
             drop(writeln!(std::io::stderr(), "ladder: {wrong}"));
             ExitCode::FAILURE
         }
     }
 }
 
-/// Runs one program and prints its effort as JSON.
+/// Runs one program and prints its resource usage as JSON.
 fn measure(words: &[String]) -> Result<(), Wrong> {
     let [program, arguments @ ..] = words else { return Ok(()) };
     let wrong =
@@ -116,7 +117,7 @@ fn measure(words: &[String]) -> Result<(), Wrong> {
     Ok(())
 }
 
-/// Measures every document, or writes them down.
+/// Measures every generated CIB, or only writes the CIBs to files if `--write` is given.
 fn climb(wishes: &Wishes) -> Result<(), Wrong> {
     let scratch = tempfile::tempdir()?;
     let directory = wishes.write.as_deref().unwrap_or(scratch.path());
@@ -173,7 +174,7 @@ fn step(wishes: &Wishes, wish: Wish, input_kib: usize, path: &Path) -> Result<Ru
     })
 }
 
-/// Plans one document in a process of its own.
+/// Measures one scheduler run on `input` in a separate process.
 fn effort(program: &Path, first: &[&str], input: &Path) -> Result<Effort, Wrong> {
     let wrong = |why: String| Wrong::Run {
         program: program.display().to_string(),
@@ -185,7 +186,7 @@ fn effort(program: &Path, first: &[&str], input: &Path) -> Result<Effort, Wrong>
         .arg("--measure")
         .arg(program)
         .args(first)
-        // the plan alone, not its simulated execution
+        // Compute the plan without simulating its execution.
         .args(["-Q", "-G", "/dev/null", "-x"].map(std::ffi::OsStr::new))
         .arg(input)
         .output()
@@ -194,7 +195,7 @@ fn effort(program: &Path, first: &[&str], input: &Path) -> Result<Effort, Wrong>
         .map_err(|_| wrong(String::from_utf8_lossy(&output.stderr).trim().to_owned()))
 }
 
-/// The run in the middle by processor time, with the highest peak of all.
+/// Returns the median CPU time and the highest peak memory of the runs.
 fn median(mut efforts: Vec<Effort>) -> Effort {
     efforts.sort_by(|a, b| a.cpu_ms.total_cmp(&b.cpu_ms));
     let peak_kib = efforts.iter().map(|effort| effort.peak_kib).max().unwrap_or_default();

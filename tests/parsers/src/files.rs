@@ -1,4 +1,4 @@
-//! corosync.conf, and the files of other programs that `pcs import` reads.
+//! Fuzz targets for `corosync.conf` and the files that `pcs import` reads.
 
 use std::fs;
 use std::path::PathBuf;
@@ -8,7 +8,8 @@ use import::{Facts, Source};
 
 use crate::{Parser, SEPARATOR, Target, repository, split, utf16};
 
-/// Configuration files. The seeds of the import formats are the samples of the crate `import`.
+/// The fuzz target for configuration files. The import formats use the samples of the `import`
+/// crate as seeds.
 pub const FILES: Target = Target {
     name: "files",
     parsers: &[
@@ -68,7 +69,8 @@ uid: hacluster
 }
 ";
 
-/// A written file must parse again, and must not change when it is written a second time.
+/// Parses `input` as a `corosync.conf` and checks that serializing and parsing it again gives the
+/// same text.
 fn read_corosync_conf(input: &[u8]) -> bool {
     const FILE: &str = "corosync.conf";
     std::hint::black_box(corosync_conf::admitted(&String::from_utf8_lossy(input)));
@@ -82,7 +84,8 @@ fn read_corosync_conf(input: &[u8]) -> bool {
     true
 }
 
-/// Imports files that each start with a line `NAME` or `NODE=NAME`, and tells whether commands result.
+/// Imports the files in `input` and returns `true` if they produce commands. Each file starts with
+/// a line `NAME` or `NODE=NAME`.
 fn import_files(input: &[u8]) -> bool {
     let source = |part: &[u8]| {
         let mut lines = part.splitn(2, |byte| *byte == b'\n');

@@ -1,4 +1,4 @@
-//! Signs of life: sealed heartbeats, and sbd's sectors on a shared disk.
+//! Fuzz targets for encrypted heartbeats and for sbd's sectors on a shared disk.
 
 use membership::core::beat::Heartbeat;
 use membership::core::{Effect, Event, Group, GroupConf, Identity};
@@ -10,7 +10,7 @@ use sbd::layout::{self, Header, Message, Timeouts};
 use crate::files::COROSYNC_CONF;
 use crate::{Parser, SEPARATOR, Target, split};
 
-/// Heartbeats and sbd's disk layout.
+/// The fuzz target for heartbeats and sbd's disk layout.
 pub const HEARTBEAT: Target = Target {
     name: "heartbeat",
     parsers: &[
@@ -52,7 +52,7 @@ fn sealed_packets() -> Vec<Vec<u8>> {
     vec![packets(Cipher::Aes256Gcm), packets(Cipher::ChaCha20Poly1305)]
 }
 
-/// Opens packets from a sender without the key: none may be forged or opened twice.
+/// Decrypts untrusted packets and checks that no forged or replayed packet is accepted.
 fn open_packets(input: &[u8]) -> bool {
     let mut opener = Opener::new(keyring(Cipher::default()));
     let mut all_opened = true;
@@ -66,7 +66,8 @@ fn open_packets(input: &[u8]) -> bool {
     all_opened
 }
 
-/// Seals the input with the cluster's key, so that it reaches the heartbeat decoder.
+/// Encrypts the input with the cluster key so that it reaches the heartbeat decoder, then checks
+/// the round trip.
 fn open_payload(input: &[u8]) -> bool {
     let mut packet = sealer(Cipher::default()).seal(LINK, input);
     let mut opener = Opener::new(keyring(Cipher::default()));
@@ -83,8 +84,9 @@ fn encode(heartbeat: &Heartbeat) -> Vec<u8> {
     bytes
 }
 
-/// A node that hears at most one heartbeat in each step. Nothing in it is random, so recorded
-/// heartbeats answer its challenges in each run.
+/// A node that receives at most one heartbeat per step.
+///
+/// The node is deterministic, so recorded heartbeats match its challenges in every run.
 struct Listener {
     group: Group,
     now: Monotonic,
@@ -100,7 +102,7 @@ impl Listener {
         Self { group: Group::new(identity, conf, now), now }
     }
 
-    /// Returns the last heartbeat that the node sends in this step, or no bytes.
+    /// Advances one step and returns the last heartbeat sent, or an empty vector if there was none.
     fn step(&mut self, heard: &[u8]) -> Vec<u8> {
         let mut effects = Vec::new();
         self.now = self.now + 100;
@@ -117,7 +119,7 @@ impl Listener {
     }
 }
 
-/// Returns the heartbeats that node 2 sends while it forms a view with node 1.
+/// Returns the heartbeats that node 2 sends while it forms a membership view with node 1.
 fn recorded_heartbeats() -> Vec<Vec<u8>> {
     let (mut first, mut second) = (Listener::new(1), Listener::new(2));
     let (mut recorded, mut reply) = (Vec::new(), Vec::new());
@@ -131,7 +133,7 @@ fn recorded_heartbeats() -> Vec<Vec<u8>> {
     recorded
 }
 
-/// Tells whether the heartbeats bring their sender into the view of node 1.
+/// Returns `true` if the heartbeats make node 1 add their sender to its membership view.
 fn hear_series(input: &[u8]) -> bool {
     let mut listener = Listener::new(1);
     for heartbeat in split(input) {
@@ -151,7 +153,7 @@ fn read_header(sector: &[u8]) -> bool {
 fn read_slot(sector: &[u8]) -> bool {
     let mail = layout::decode_mail(sector);
     let Ok(message) = mail.message else { return false };
-    // A name that is not UTF-8 changes its length when it is read.
+    // Skip the round trip for a name that is not valid UTF-8, because decoding changes its length.
     if !mail.sender.contains(char::REPLACEMENT_CHARACTER) {
         assert_eq!(layout::decode_mail(&layout::encode_mail(message, &mail.sender)), mail);
         if let Some(node) = layout::decode_node(sector) {

@@ -24,11 +24,12 @@ use serde::de::DeserializeOwned;
 /// One parser with its seed inputs.
 #[derive(Clone, Copy, Debug)]
 pub struct Parser {
-    /// Names the parser in failures and in the files of the corpus.
+    /// The name used in failure messages and corpus file names.
     pub name: &'static str,
-    /// Parses the input, checks the properties, and tells whether the parser accepted the input.
+    /// A function that parses the input, checks the properties and returns `true` if the input was
+    /// accepted.
     pub run: fn(&[u8]) -> bool,
-    /// Returns inputs that the parser accepts.
+    /// A function that returns valid inputs.
     pub seeds: fn() -> Vec<Vec<u8>>,
 }
 
@@ -50,7 +51,7 @@ pub use xml::XML;
 pub use xpath::XPATH;
 
 impl Target {
-    /// Runs the parser that the first byte selects on the other bytes.
+    /// Selects a parser with the first byte of `input` and runs it on the remaining bytes.
     pub fn run(&self, input: &[u8]) {
         if let Some((selector, input)) = input.split_first() {
             (self.parsers[usize::from(*selector) % self.parsers.len()].run)(input);
@@ -71,7 +72,7 @@ impl Target {
     }
 }
 
-/// Separates the parts of an input that consists of several packets or files.
+/// The separator between the packets or files of a multi-part input.
 const SEPARATOR: &[u8] = b"\n====\n";
 
 fn split(mut input: &[u8]) -> Vec<&[u8]> {
@@ -96,7 +97,8 @@ fn repository() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
 }
 
-/// Tells whether the input is the JSON of a `T`, and checks that such a value survives a round trip.
+/// Returns `true` if the input is valid JSON for a `T`, and checks that the value survives a round
+/// trip.
 fn is_json_of<T: Serialize + DeserializeOwned + PartialEq + Debug>(input: &[u8]) -> bool {
     let Ok(value) = serde_json::from_slice::<T>(input) else { return false };
     let written = serde_json::to_vec(&value).expect("the value can be written");

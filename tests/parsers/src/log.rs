@@ -1,4 +1,5 @@
-//! The stored log: its frames and records, the entries and snapshots in them, and the lines of the journal.
+//! Fuzz targets for the replicated log on disk (frames, records, entries and snapshots) and for the
+//! event journal.
 
 use crmd::core::entry::{Entry, NodeRecord, RecordState};
 use membership::raft::durable;
@@ -12,7 +13,7 @@ use status::events::Event;
 use crate::replication::recorded_batches;
 use crate::{Parser, SEPARATOR, Target, is_json_of, split, texts, xml};
 
-/// The log's files and their contents.
+/// The fuzz target for the files of the replicated log.
 pub const LOG: Target = Target {
     name: "log",
     parsers: &[
@@ -38,7 +39,8 @@ fn files() -> Vec<Vec<u8>> {
     vec![file]
 }
 
-/// Reads a damaged file. After a torn tail is cut off, the file must give the same state.
+/// Replays a possibly corrupt log file and checks that truncating an incomplete tail does not
+/// change the state.
 fn read_file(input: &[u8]) -> bool {
     let Ok(replayed) = replay(input) else { return false };
     let end = usize::try_from(replayed.end).expect("the end is in the file");
@@ -82,7 +84,8 @@ fn apply_entry(input: &[u8]) -> bool {
     is_applied
 }
 
-/// Returns a snapshot with its digest, and one without: that one stays valid when its document is mutated.
+/// Returns one snapshot with a digest and one without. The second stays valid when the fuzzer
+/// mutates its CIB.
 fn snapshots() -> Vec<Vec<u8>> {
     let mut store = Store::default();
     for entry in entries() {
@@ -110,7 +113,7 @@ fn read_event(input: &[u8]) -> bool {
     Event::read(&String::from_utf8_lossy(input)).inspect(show_event).is_some()
 }
 
-/// Reads everything that displays take from the line of an event.
+/// Calls every accessor that is used to display an event.
 pub(crate) fn show_event(event: &Event) {
     let ids = ["web".to_owned()];
     let shown =

@@ -1,4 +1,4 @@
-//! The messages between node daemons, executors and tools, from their bytes to the types of the cores.
+//! Fuzz targets that decode the messages between node daemons, executors and tools.
 
 use cib::Element;
 use model::NodeId;
@@ -16,8 +16,10 @@ const FIRST: Start = Start { node: 1, marked: true };
 const SECOND: Start = Start { node: 2, marked: true };
 const EMPTY: Start = Start { node: 2, marked: false };
 
-/// Messages of the daemons. The JSON inside a message is fuzzed on its own as well, because a
-/// mutation rarely corrects the length in front of it.
+/// The fuzz target for daemon messages.
+///
+/// Embedded JSON is also fuzzed separately, because a mutation rarely updates the length prefix to
+/// match.
 pub const MESSAGES: Target = Target {
     name: "messages",
     parsers: &[
@@ -91,7 +93,8 @@ const JOURNAL: &[&str] = &[
 const DECISIONS: &str =
     r#"[{"subject":{"node":"n1","name":"standby"},"value":"on","base":[0,3],"at":5}]"#;
 
-/// Covers the commands and reports of the executor and the requests of tools too: peers pass them on.
+/// Decodes a peer message. This also covers executor commands, executor reports and tool requests,
+/// which peers forward.
 fn read_protobuf(input: &[u8]) -> bool {
     peer::Message::decode(input).ok().and_then(|message| message.kind).is_some_and(read)
 }

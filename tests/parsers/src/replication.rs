@@ -1,4 +1,5 @@
-//! The packets of the replicated log: the handshake, and raft's messages in the session after it.
+//! Fuzz targets for the network protocol of the replicated log: the handshake and the raft messages
+//! that follow.
 
 use std::collections::VecDeque;
 
@@ -8,16 +9,18 @@ use model::{BootId, Incarnation, Member, Monotonic, NodeId, View};
 
 use crate::{SEPARATOR, split};
 
-/// The state in which a node of a pair starts.
+/// The initial state of a node in a two-node cluster.
 #[derive(Clone, Copy)]
 pub(crate) struct Start {
     pub(crate) node: u32,
-    /// `pcs cluster setup` prepared both nodes. Otherwise the handshake creates the log.
+    /// `true` if `pcs cluster setup` prepared both nodes. Otherwise the handshake creates the
+    /// replicated log.
     pub(crate) marked: bool,
 }
 
-/// A node that receives at most one packet in each step. Nothing in it is random, so recorded
-/// packets belong to its session in each run.
+/// A node that receives at most one packet per step.
+///
+/// The node is deterministic, so recorded packets match its session in every run.
 struct Replica {
     core: Consensus,
     peer: NodeId,
@@ -98,7 +101,8 @@ impl Replica {
     }
 }
 
-/// Runs a pair until this node commits an entry, and returns the node with the packets that it received.
+/// Runs two nodes until the one described by `start` commits an entry. Returns that node and the
+/// packets it received.
 fn record(start: Start) -> (Replica, Vec<Vec<u8>>) {
     let mut replica = Replica::new(start);
     let mut peer = Replica::new(Start { node: replica.peer.0, ..start });
@@ -122,7 +126,7 @@ pub(crate) fn recorded_batches() -> Vec<Vec<Record>> {
     record(Start { node: 1, marked: true }).0.batches
 }
 
-/// Tells whether the packets make the node commit an entry.
+/// Returns `true` if the packets make the node commit an entry.
 pub(crate) fn receive(start: Start, input: &[u8]) -> bool {
     let mut replica = Replica::new(start);
     for packet in split(input) {

@@ -1,4 +1,5 @@
-//! Requests to pcsd and its responses, and the replies to health checks and address probes.
+//! Fuzz targets for pcsd requests and responses, and for the responses to health checks and address
+//! probes.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -16,7 +17,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, join, sink};
 
 use crate::{Parser, Target, is_json_of, texts};
 
-/// pcsd's protocol and the balancer's checks.
+/// The fuzz target for the pcsd protocol and the load balancer's health checks.
 pub const SERVICES: Target = Target {
     name: "services",
     parsers: &[
@@ -57,7 +58,7 @@ pub const SERVICES: Target = Target {
     ],
 };
 
-/// An address for documentation. Nothing is sent to it: all streams here are in memory.
+/// An address reserved for documentation. Nothing is sent to it, because all streams are in memory.
 const ADDRESS: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);
 
 const PCSD_JSON: &[&str] = &[
@@ -72,7 +73,8 @@ const PCSD_JSON: &[&str] = &[
     r#"{"files":{"conf":{"code":"written","message":""}}}"#,
 ];
 
-/// Reads a query and, after a question mark, a body. Any bytes must also survive as the value of a field.
+/// Parses the input as a query string and a body, separated by `?`. Also checks that the input
+/// survives a round trip as a field value.
 fn read_form(input: &[u8]) -> bool {
     let text = String::from_utf8_lossy(input);
     let encoded =
@@ -128,7 +130,7 @@ fn server(reply: &[u8]) -> impl AsyncRead + AsyncWrite + Unpin {
     join(first.chain(second), sink())
 }
 
-/// Runs a future whose input is all in memory.
+/// Polls a future once and returns its output. The future must not wait for I/O.
 fn complete<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(output) => output,

@@ -1,4 +1,4 @@
-//! XML in its encodings, configurations, and patches.
+//! Fuzz targets for XML encodings, CIB validation and patches.
 
 use cib::edit::{self, Request};
 use cib::path::Path;
@@ -7,7 +7,7 @@ use cib::{Element, digest, patch, patch_words, upgrade, validate};
 
 use crate::{Parser, SEPARATOR, Target, split, texts, utf16};
 
-/// XML documents and changes to them.
+/// The fuzz target for XML documents and patches.
 pub const XML: Target = Target {
     name: "xml",
     parsers: &[
@@ -70,7 +70,8 @@ fn encoded_documents() -> Vec<Vec<u8>> {
     vec![SYNTAX.into(), utf16(SYNTAX), latin1.into()]
 }
 
-/// Both forms in which a document is written must parse to a document with the same digest.
+/// Parses XML and checks that the indented and compact serializations both parse back to the same
+/// digest.
 fn read_xml(input: &[u8]) -> bool {
     let Some(document) = parse(input) else { return false };
     for written in [document.to_xml(), document.to_xml_compact()] {
@@ -104,7 +105,7 @@ fn apply_patch(input: &[u8]) -> bool {
     true
 }
 
-/// The difference of any two documents must turn the first into the second.
+/// Checks that applying the diff of two documents to the first one yields the second.
 fn apply_difference(input: &[u8]) -> bool {
     let documents: Vec<Element> = split(input).into_iter().filter_map(parse).collect();
     let [old, new] = documents.as_slice() else { return false };

@@ -1,10 +1,10 @@
-//! XPath queries.
+//! The fuzz target for XPath queries.
 
 use cib::xpath::{Query, at_mut};
 
 use crate::{Parser, Target, texts};
 
-/// XPath queries on a small document.
+/// The fuzz target that evaluates XPath queries on a small document.
 pub const XPATH: Target = Target {
     name: "xpath",
     parsers: &[Parser { name: "xpath", run: select, seeds: || texts(QUERIES) }],
@@ -20,11 +20,14 @@ const QUERIES: &[&str] = &[
     "descendant::*[count(@*) != string-length(.) or (true() < false())]/preceding-sibling::*",
 ];
 
-/// Each predicate can multiply the work by the size of the document. Queries with more are only
-/// parsed, or the fuzzer would spend its time on reaching the evaluator's limit.
+/// The maximum number of predicates in a query that is evaluated. Larger queries are only parsed.
+///
+/// Each predicate can multiply the work by the document size, so the fuzzer would waste its time on
+/// reaching the evaluator's limit.
 const PREDICATES_MAX: usize = 4;
 
-/// Matches must be in document order, each once, and at the places that they name.
+/// Evaluates a query and checks that the matches are unique, in document order and at their
+/// reported positions.
 fn select(input: &[u8]) -> bool {
     let text = String::from_utf8_lossy(input);
     let Ok(query) = Query::parse(&text) else { return false };

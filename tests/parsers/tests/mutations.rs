@@ -1,4 +1,4 @@
-//! Runs each parser on its seeds and on mutations of them. The random numbers are the same in each run.
+//! Runs each parser on its seeds and on deterministic mutations of the seeds.
 
 #![allow(clippy::panic, reason = "a test")]
 
@@ -10,10 +10,10 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 
-/// Mutated inputs for each parser, unless `PROPTEST_CASES` gives another number.
+/// The number of mutated inputs per parser, unless `PROPTEST_CASES` overrides it.
 const CASES: u32 = 400;
 
-/// Bytes at the edges of number ranges, encodings and grammars.
+/// Byte sequences that are edge cases for number ranges, encodings and grammars.
 const SPECIAL: &[&[u8]] = &[
     b"\0",
     b"\xff\xff\xff\xff",
@@ -31,9 +31,9 @@ const SPECIAL: &[&[u8]] = &[
 
 #[derive(Clone, Debug)]
 enum Edit {
-    /// Replaces this many bytes with others.
+    /// Replaces the given number of bytes with the given bytes.
     Replace(usize, Vec<u8>),
-    /// Repeats this many bytes so many times, which finds recursion without a limit.
+    /// Repeats a slice, given as `(length, times)`, to expose unbounded recursion.
     Repeat(usize, usize),
     Truncate,
 }

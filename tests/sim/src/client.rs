@@ -1,4 +1,4 @@
-//! People and scripts: what is asked of the cluster through its tools, and what it answered.
+//! The simulated administrator, who sends tool requests to the cluster and tracks the responses.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -10,30 +10,31 @@ use crate::configuration::{self, nvpair};
 use crate::invariants::kept_writes;
 use crate::world::{Happening, World};
 
-/// Between two attempts to have something done that must be done.
+/// The interval between retries of a request that must succeed.
 const RETRY_MS: u64 = 400;
 
-/// What a request is for.
+/// A request of the simulated administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Wish {
-    /// The configuration of the newborn cluster.
+    /// Writes the initial configuration of a new cluster.
     Configure,
-    /// A write whose acknowledgement counts.
+    /// Makes a numbered change that must not be lost once it is acknowledged.
     Write(u64),
-    /// A node is to run nothing, or to serve again.
+    /// Puts a node into standby (`true`) or takes it out.
     Standby(NodeId, bool),
-    /// A resource is to run, or not.
+    /// Enables (`true`) or disables a resource.
     Enabled(&'static str, bool),
-    /// Failures are to be forgotten.
+    /// Clears all resource failures.
     Cleanup,
-    /// `maintenance-mode` is to be on, or off.
+    /// Turns `maintenance-mode` on or off.
     Maintenance(bool),
-    /// The node that is asked is to leave in order.
+    /// Shuts down the receiving node cleanly.
     Leave,
 }
 
 impl Wish {
-    /// Returns the request that undoes a disturbance.
+    /// Returns the request that undoes this one, or `None` if this one does not disturb the
+    /// cluster.
     fn reversal(&self) -> Option<Self> {
         match *self {
             Self::Standby(node, true) => Some(Self::Standby(node, false)),
@@ -52,20 +53,20 @@ pub(crate) struct Client {
     pub(crate) configured: bool,
     pub(crate) acknowledged: BTreeSet<u64>,
     writes: u64,
-    /// What must be done before the cluster can be whole, in order.
+    /// The requests that must succeed, in order, before the cluster can be healthy.
     todo: VecDeque<Wish>,
-    /// Everything that was ever put into `todo`.
+    /// The distinct undo requests queued so far. They are all repeated when the faults end.
     reversals: VecDeque<Wish>,
     retry_at: u64,
 }
 
 impl Client {
-    /// A node daemon is gone, and the answers it owed.
+    /// Drops the pending requests to a node whose daemon has exited.
     pub(crate) fn forget(&mut self, node: NodeId) {
         self.open.retain(|_, (at, _)| *at != node);
     }
 
-    /// Has something asked for until it is done.
+    /// Queues a request that is retried until it succeeds.
     pub(crate) fn insist_on(&mut self, wish: Wish) {
         if !self.reversals.contains(&wish) {
             self.reversals.push_back(wish.clone());
@@ -73,14 +74,14 @@ impl Client {
         self.todo.push_back(wish);
     }
 
-    /// Tells whether nothing is left to be done.
+    /// Returns `true` if the cluster is configured and no request is queued.
     pub(crate) fn is_content(&self) -> bool {
         self.configured && self.todo.is_empty()
     }
 }
 
 impl World {
-    /// Asks a node's daemon for something.
+    /// Sends a request to a node daemon, if it is running.
     pub(crate) fn ask(&mut self, node: NodeId, wish: Wish) {
         let Some(life) = self.host(node).core.as_ref().map(|daemon| daemon.life) else { return };
         self.client.asked += 1;
@@ -92,7 +93,7 @@ impl World {
         self.after(0, Happening::Input { node, life, input });
     }
 
-    /// Makes a write that nobody made before.
+    /// Sends a new, unique configuration change to `node`.
     pub(crate) fn write(&mut self, node: NodeId) {
         if self.client.configured {
             self.client.writes += 1;
@@ -149,12 +150,12 @@ impl World {
         }
     }
 
-    /// A node daemon answered.
+    /// Handles a node daemon's response.
     pub(crate) fn replied(&mut self, node: NodeId, id: ToolId, outcome: &Outcome) {
         let Some((_, wish)) = self.client.open.remove(&id) else { return };
         self.note(|| format!("n{node} answers {wish:?}: {:?} {}", outcome.code, outcome.message));
         if let Some(reversal) = wish.reversal().filter(|_| self.calm) {
-            // the request was delayed, and may take effect after its reversal
+            // The request was delayed and may take effect after its reversal, so reverse it again.
             self.client.todo.push_back(reversal);
             self.client.retry_at = self.now + RETRY_MS;
         }
@@ -174,21 +175,22 @@ impl World {
         }
     }
 
-    /// Undoes what the disturbances asked for.
+    /// Queues requests that undo all disturbing changes, followed by a cleanup.
     pub(crate) fn wish_all_well(&mut self) {
-        // a reversal may have overtaken a change whose outcome was not known
+        // Repeat every reversal, because one may have overtaken a change with an unknown outcome.
         self.client.todo = std::mem::take(&mut self.client.reversals);
         self.client.todo.push_back(Wish::Cleanup);
     }
 
-    /// Cleans up again if a failure from the time of the faults is reported late, and no fencing can end it.
+    /// Queues another cleanup for a failure that is reported after the fault phase, if fencing
+    /// cannot resolve it.
     pub(crate) fn clean_up_late_failure(&mut self) {
         if self.calm && !self.setting.fencing.works() {
             self.client.todo.push_back(Wish::Cleanup);
         }
     }
 
-    /// Asks (again) for what must be done.
+    /// Sends or retries the next request that must succeed.
     pub(crate) fn pursue(&mut self) {
         if self.client.retry_at > self.now {
             return;

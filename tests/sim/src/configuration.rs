@@ -4,7 +4,7 @@ use crate::devices::Device;
 use crate::protection::Protection;
 use crate::setting::{Fencing, RESOURCES, SLOW_RESOURCE, Setting};
 
-/// Returns the `configuration` element for a seed's cluster.
+/// Returns the `configuration` element for a simulated cluster.
 pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {
     let devices = Device::all_of(setting.fencing).iter();
     let devices: String = devices.map(|one| device(*one, setting, removed)).collect();
@@ -22,7 +22,7 @@ pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {
     )
 }
 
-/// Returns an `nvpair` of the set with the id `set`.
+/// Returns an `nvpair` element whose id is prefixed with `set`.
 pub(crate) fn nvpair(set: &str, name: &str, value: &str) -> String {
     format!("<nvpair id='{set}-{name}' name='{name}' value='{value}'/>")
 }
@@ -34,10 +34,11 @@ fn properties(setting: &Setting) -> String {
         ("no-quorum-policy", setting.no_quorum_policy),
         ("dc-deadtime", "2s"),
         ("cluster-recheck-interval", "15s"),
-        // no operator is there to release a fencing that the limit holds
+        // Disable the limit, because no operator would release a fencing that it blocks.
         ("fencing-limit", "0"),
         ("stonith-timeout", if fencing == Fencing::WrongOutlet { "6s" } else { "12s" }),
-        // a node that leaves with running resources must be fenced
+        // A node that exits with running resources must be fenced, so use a short escalation only
+        // if fencing works.
         ("shutdown-escalation", if fencing.works() { "30s" } else { "20min" }),
     ]
     .map(|(name, value)| nvpair("cib-bootstrap-options", name, value))

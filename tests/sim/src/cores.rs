@@ -1,4 +1,4 @@
-//! Node daemons: the heartbeat thread and the loop, and where their effects go.
+//! Simulates the node daemons: drives their heartbeat and main-loop cores and applies the outputs.
 
 use crmd::core::interface::Duty;
 use crmd::core::journal::What;
@@ -21,24 +21,24 @@ use crate::setting::TOKEN_MS;
 use crate::step::Step;
 use crate::world::{Happening, World};
 
-/// The interval of the loop's ticks for [`BUSY_MS`] after any work.
+/// The tick interval of the main loop during the [`BUSY_MS`] after any work.
 const BUSY_TICK_MS: u64 = 25;
 
-/// The interval of the loop's ticks otherwise. The log takes 100 ms for a standstill.
+/// The tick interval of an idle main loop. The replicated log treats a gap of 100 ms as a stall.
 const IDLE_TICK_MS: u64 = 75;
 
 const BUSY_MS: u64 = 300;
 
-/// The longest that work on the document takes.
+/// The maximum duration of a background job on the CIB.
 const LONG_WORK_MS: u64 = 400;
 
-/// A plan that failed is made again after `cluster-recheck-interval` at the latest.
+/// The maximum time until a failed scheduler run is retried, equal to `cluster-recheck-interval`.
 const PLAN_RETRY_MS: u64 = 15_000;
 
-/// The time in which a supervisor replaces an executor that was killed.
+/// The time that the supervisor needs to restart a killed executor.
 const RESTART_EXECUTOR_MS: u64 = 100;
 
-/// Between two attempts to reach an executor that is away.
+/// The interval between attempts to connect to the executor.
 const DIAL_HANDS_MS: u64 = 20;
 
 impl World {
@@ -71,7 +71,7 @@ impl World {
             decisions: String::new(),
             attributes: self.host(node).kept_attributes.clone(),
             may_go_alone: false,
-            // half of the daemons hand out all work on the document
+            // Half of the daemons run all CIB work as background jobs.
             at_once_bytes: if salt % 2 == 0 { AT_ONCE_BYTES } else { 0 },
         };
         let clocks = self.clocks(node, now);
@@ -113,7 +113,7 @@ impl World {
         }
     }
 
-    /// The node daemon's process is gone.
+    /// Terminates a node daemon and closes its connections.
     pub(crate) fn end_daemon(&mut self, node: NodeId) {
         let mut chance = self.chance.clone();
         let host = self.host(node);
@@ -157,7 +157,8 @@ impl World {
         self.group_event(to, Event::Heard { link, heartbeat });
     }
 
-    /// Tells the group something; when its timer is overdue it hears that first.
+    /// Passes an event to a node's membership core. If the core's timer is overdue, a tick is
+    /// delivered first.
     pub(crate) fn group_event(&mut self, node: NodeId, event: Event) {
         let now = self.now;
         let Some(core) = self.hosts.get_mut(&node).and_then(|host| host.core.as_mut()) else {
@@ -194,7 +195,8 @@ impl World {
                 Effect::Peer { node: peer, change } => {
                     self.note(|| format!("n{node} sees n{peer}: {change:?}"))
                 }
-                // every node has the same corosync.conf here
+                // These effects are irrelevant here, because all nodes have the same
+                // `corosync.conf`.
                 Effect::AnswerUnlisted { .. } | Effect::LinkChange { .. } | Effect::Warning(_) => {}
             }
         }
@@ -208,7 +210,8 @@ impl World {
         });
         self.host(node).last_view = view.number;
         for (other, host) in &mut self.hosts {
-            // a new boot is known: what the old one ran is certain to be gone
+            // Once a view contains a new boot, the resources of the previous boot are known to be
+            // stopped.
             let is_new_boot = host.powered || host.lost_in_boot != host.boots;
             if *other != node && is_new_boot && view.has_boot(*other, host.boot) {
                 host.lost_with.clear();
@@ -217,7 +220,8 @@ impl World {
         self.after(1, Happening::Input { node, life, input: Box::new(Input::View(view)) });
     }
 
-    /// Notes the nodes that a view loses and gains, before the loop takes it.
+    /// Records the nodes that a new membership view loses and gains, before the main loop receives
+    /// the view.
     fn observe_view(&mut self, node: NodeId, life: u64, view: &View) {
         let now = self.now;
         let Some(daemon) = self.daemon_of(node, life) else { return };
@@ -247,7 +251,7 @@ impl World {
         }
     }
 
-    /// Lets the loop pretend to be stuck, or ends that.
+    /// Suspends or resumes a node's heartbeats by making its main loop appear stuck.
     fn withdraw(&mut self, node: NodeId, life: u64, is_withdrawn: bool) {
         self.note(|| format!("n{node} suspends its heartbeats: {is_withdrawn}"));
         let Some(daemon) = self.daemon_of(node, life) else { return };
@@ -261,7 +265,7 @@ impl World {
         if let Some(daemon) = self.daemon_of(node, life) {
             let (stalled_until, is_withdrawn) = (daemon.stalled_until, daemon.is_withdrawn);
             if stalled_until > now {
-                // another hang may have lengthened this one
+                // Check again later, because another hang may have extended the stall.
                 self.at(stalled_until, Happening::LoopChecked { node, life });
             }
             let is_stuck = stalled_until > now || is_withdrawn;
@@ -269,7 +273,8 @@ impl World {
         }
     }
 
-    /// Queues the group's next wake-up; in a disturbed world timers are late at times.
+    /// Schedules the next timer of the membership core. During the fault phase, timers sometimes
+    /// fire late.
     fn arm_group(&mut self, node: NodeId) {
         let late = if !self.calm && self.chance.permille(30) { self.chance.below(80) } else { 0 };
         let now = self.now;
@@ -305,7 +310,7 @@ impl World {
         }
     }
 
-    /// Tells a node daemon something and carries out what it answers.
+    /// Passes an input to a node daemon and applies the outputs.
     pub(crate) fn input(&mut self, node: NodeId, life: u64, input: Input) {
         let (now, wall) = (self.now, self.wall(node));
         if self.daemon_of(node, life).is_none_or(|daemon| daemon.left_in_order.is_some()) {
@@ -322,13 +327,13 @@ impl World {
             core.worked_at = now;
         }
         let clocks = crmd::core::Now { monotonic: Monotonic(now - core.began), wall };
-        // what the DC commands passes through the node daemon of the node it is for
+        // A command from the DC is relayed by the daemon of the target node.
         let passes = matches!(&input, Input::Peer { message: PeerMessage::Command(_), .. });
         let (role, mut out) = (core.core.controller().duty(), Vec::new());
         let had_quorum = core.core.view().quorate;
         core.core.handle(clocks, input, &mut out);
         if core.core.view().quorate != had_quorum {
-            // a node that leaves can count itself out without a new view
+            // A leaving node can lose quorum without a new membership view.
             core.view_at = now;
         }
         let role_now = core.core.controller().duty();
@@ -570,14 +575,14 @@ impl World {
         }
     }
 
-    /// The loop's link to its executor comes up, if it is there.
+    /// Connects a node daemon to its executor, or retries later if the executor is unavailable.
     pub(crate) fn dial_executor(&mut self, node: NodeId, life: u64) {
         let link = self.number();
         let Some(core) = self.daemon_of(node, life) else { return };
         if core.executor_link.is_some() {
             return;
         }
-        // the link is up only when the executor has responded
+        // The connection is established only when the executor responds.
         let now = self.now;
         if self.host(node).executor.as_ref().is_none_or(|executor| executor.frozen_until > now) {
             return self.dial_executor_later(node);

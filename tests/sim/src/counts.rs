@@ -1,20 +1,21 @@
-//! Counts of what happened in runs. They show that the runs reach the states that they should test.
+//! Coverage counters, which show that the simulations reach the states that they are meant to test.
 
 use std::fmt;
 use std::ops::AddAssign;
 
-/// The number of events of each kind that a run has reached.
+/// The number of events of each kind in a simulation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Nodes that became the DC, apart from the first one.
+    /// The number of DC elections after the first one.
     pub elections: u64,
-    /// Nodes that a device or sbd switched off, reset or cut off from the storage.
+    /// The number of times that a device or sbd powered off a node, reset it or cut it off from
+    /// storage.
     pub fencings: u64,
-    /// Fenced nodes that got the storage back.
+    /// The number of times that a fenced node regained access to storage.
     pub unfencings: u64,
-    /// Views that joined node daemons which had been in one view before.
+    /// The number of membership views that reunited node daemons after a split.
     pub merges: u64,
-    /// Faults that a step of a recovery triggered.
+    /// The number of faults triggered by a recovery step.
     pub second_faults: u64,
 }
 

@@ -1,4 +1,4 @@
-//! The kinds of fence devices, and an agent that uses one.
+//! The simulated fence devices and the state of a running fence agent.
 
 use model::NodeId;
 
@@ -19,14 +19,14 @@ pub(crate) enum Device {
     SupplyB,
     /// Reports success, but acts on a host outside the cluster.
     WrongOutlet,
-    /// Takes the shared storage from a host, and gives it back.
+    /// Revokes and restores a host's access to the shared storage.
     Storage,
     /// Writes to the host's mailbox on the sbd disk.
     SbdDisk,
 }
 
 impl Device {
-    /// Returns the devices of a cluster.
+    /// Returns the devices that a cluster with this fencing setup has.
     pub(crate) fn all_of(fencing: Fencing) -> &'static [Self] {
         match fencing {
             Fencing::Disabled | Fencing::Watchdog => &[],
@@ -54,19 +54,20 @@ impl Device {
     }
 }
 
-/// A fence agent that runs.
+/// A running fence agent.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AgentRun {
-    /// The node whose daemon started it.
+    /// The node whose daemon started the agent.
     pub(crate) by: NodeId,
-    /// The number of that node's boot. The agent outlives the daemon, but not the boot.
+    /// The boot number of the node that started the agent. The agent survives a daemon restart, but
+    /// not a reboot.
     pub(crate) boots: u64,
-    /// The daemon's number for it.
+    /// The id that the node daemon assigned to this run.
     pub(crate) run: u64,
     pub(crate) device: Device,
     pub(crate) target: NodeId,
-    /// The action is `on`, not `off` or `reboot`.
+    /// `true` for the action `on`, `false` for `off` and `reboot`.
     pub(crate) switches_on: bool,
-    /// The agent is killed at this time.
+    /// The time at which the agent is killed.
     pub(crate) deadline: u64,
 }

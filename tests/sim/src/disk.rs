@@ -1,5 +1,5 @@
-//! A host's disk as the log uses it: what was written lives in memory until it is synced, and a
-//! loss of power takes any tail of it.
+//! A simulated disk for the replicated log. A power loss can drop any suffix of the unsynced
+//! writes.
 
 use std::collections::VecDeque;
 
@@ -8,29 +8,29 @@ use membership::raft::record::{Base, Record};
 
 use crate::chance::Chance;
 
-/// One write of the log.
+/// One write to the replicated log.
 #[derive(Debug)]
 pub(crate) struct Batch {
     pub(crate) seq: u64,
     pub(crate) records: Vec<Record>,
     pub(crate) sync: bool,
     pub(crate) took_ms: u64,
-    /// The loop was told already that it is written, which is a lie.
+    /// `true` if the write was acknowledged prematurely, to simulate a missing protection.
     pub(crate) told: bool,
 }
 
-/// See the module.
+/// The synced, unsynced and queued writes of one host's replicated log.
 #[derive(Debug, Default)]
 pub(crate) struct Disk {
-    /// What a loss of power leaves.
+    /// The state that survives a power loss.
     synced: Option<Base>,
-    /// Written, in the host's memory only.
+    /// The writes that are complete but not yet synced.
     written: VecDeque<Vec<Record>>,
-    /// Given to the log's thread.
+    /// The writes waiting for the writer thread.
     queue: VecDeque<Batch>,
-    /// When the thread is through with its queue.
+    /// The time at which the writer thread finishes its queue.
     pub(crate) free_at: u64,
-    /// Until when every write is slow, and how slow.
+    /// The end time of a slow period, and the write delay during that period.
     pub(crate) slow: (u64, u64),
 }
 
@@ -39,7 +39,7 @@ impl Disk {
         self.queue.push_back(batch);
     }
 
-    /// Ends the oldest write.
+    /// Completes the oldest queued write.
     pub(crate) fn finish(&mut self) -> Option<Batch> {
         let mut batch = self.queue.pop_front()?;
         self.written.push_back(std::mem::take(&mut batch.records));
@@ -52,13 +52,15 @@ impl Disk {
     fn sync(&mut self, count: usize) {
         for record in self.written.drain(..count).flatten() {
             if let Err(error) = durable::apply(&mut self.synced, record) {
-                // the log's own order is at stake, so this is a failure of the run
+                // The replicated log wrote records in an invalid order, so the simulation must
+                // fail.
                 unreachable!("the log wrote what it cannot read: {error}");
             }
         }
     }
 
-    /// The node daemon died: what it had written stays, of the rest any beginning may have got through.
+    /// Simulates a crash of the node daemon. Completed writes and a random prefix of the queued
+    /// writes survive.
     pub(crate) fn daemon_died(&mut self, chance: &mut Chance) {
         for _ in 0..chance.below(self.queue.len() as u64 + 1) {
             self.finish();
@@ -66,7 +68,7 @@ impl Disk {
         self.queue.clear();
     }
 
-    /// The host lost its power: of what was not synced any beginning may be there.
+    /// Simulates a power loss. A random prefix of the unsynced writes survives.
     pub(crate) fn power_lost(&mut self, chance: &mut Chance) {
         self.daemon_died(chance);
         let kept = usize::try_from(chance.below(self.written.len() as u64 + 1)).unwrap_or(0);
@@ -74,7 +76,7 @@ impl Disk {
         self.written.clear();
     }
 
-    /// Reads what a new node daemon finds.
+    /// Returns the state that a restarted node daemon reads.
     pub(crate) fn read(&mut self) -> Option<Base> {
         let mut state = self.synced.clone();
         for record in self.written.iter().flatten().cloned() {

@@ -1,4 +1,5 @@
-//! The executor and its agents: what commands do on a host, and what agents truly do there.
+//! Simulates the executor and its resource agents, and tracks which resources are really active on
+//! each host.
 
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ use crate::protection::Protection;
 use crate::setting::SLOW_RESOURCE;
 use crate::world::{Happening, World};
 
-/// The time of an agent that hangs, unless it is killed.
+/// The run time of a hung agent that is not killed.
 const HANG_MS: u64 = 60_000;
 
 impl World {
@@ -28,7 +29,7 @@ impl World {
             return;
         }
         host.executor_lives += 1;
-        // a new executor must remember the term, but not the sequence within it
+        // A new executor must remember the term, but not the sequence number within it.
         host.highest.sequence = 0;
         let life = host.executor_lives;
         let settings = Settings {
@@ -77,7 +78,7 @@ impl World {
         }
     }
 
-    /// Ends the executor. Operations under runners go on.
+    /// Terminates the executor. Operations that have a runner process continue.
     pub(crate) fn end_executor(&mut self, node: NodeId) {
         let host = self.host(node);
         host.executor = None;
@@ -101,7 +102,7 @@ impl World {
         }
     }
 
-    /// A node daemon comes to the executor.
+    /// Notifies the executor that its node daemon has connected.
     pub(crate) fn executor_get_daemon(&mut self, node: NodeId, link: u64) {
         if let Some(executor) = &mut self.host(node).executor {
             executor.link = Some(link);
@@ -109,7 +110,7 @@ impl World {
         self.executor_event(node, Event::Connected);
     }
 
-    /// The node daemon of this executor is gone.
+    /// Notifies the executor that its node daemon has disconnected.
     pub(crate) fn executor_lose_daemon(&mut self, node: NodeId) {
         if let Some(executor) = &mut self.host(node).executor
             && executor.link.take().is_some()
@@ -118,7 +119,7 @@ impl World {
         }
     }
 
-    /// A node daemon sends a command to the executor of its own host.
+    /// Sends a command from a node daemon to its local executor.
     pub(crate) fn command_executor(&mut self, node: NodeId, command: ExecutorCommand) {
         let link = self.host(node).core.as_ref().and_then(|core| core.executor_link);
         if let Some(link) = link {
@@ -174,7 +175,7 @@ impl World {
         }
     }
 
-    /// Tells the executor something and does what it wants; returns what it reported.
+    /// Passes an event to the executor, applies its effects and returns its reports.
     fn executor_event(&mut self, node: NodeId, event: Event) -> Vec<ExecutorReport> {
         let (now, wall) = (Monotonic(self.now), self.wall(node));
         let mut effects = Vec::new();
@@ -267,7 +268,7 @@ impl World {
         let outcome = restarts::check(&self.causes, node, &operation);
         self.hold(outcome);
         let is_stop = operation.action == AgentAction::Stop;
-        // only a fencing recovers from a failed stop
+        // Stops may fail only if fencing works, because nothing else recovers from a failed stop.
         let may_fail = self.has_random_failures() && (!is_stop || self.setting.fencing.works());
         let hangs = may_fail && self.chance.permille(15);
         let (longest_ms, failures) = match operation.action {
@@ -325,7 +326,7 @@ impl World {
                 }
             }
             Some(Call::Finished { operation, began, outcome }) => {
-                // told like an end of now, by a process that is only that
+                // Deliver the stored result through a placeholder process that exits immediately.
                 let process = self.number();
                 let made = Process {
                     operation,
@@ -359,7 +360,7 @@ impl World {
         self.after(after, Happening::Ends { node, process });
     }
 
-    /// The agent does what it does: this is the journal.
+    /// Applies an agent's effect to the host's set of active resources.
     pub(crate) fn agent_acts(&mut self, node: NodeId, number: u64) {
         let coin = self.chance.permille(500);
         let host = self.host(node);
@@ -419,7 +420,7 @@ impl World {
     }
 }
 
-/// Raises a command's authority.
+/// Sets the authority of a command to `to`.
 fn raise(command: &mut ExecutorCommand, to: Authority) {
     match command {
         ExecutorCommand::Join { authority }

@@ -1,4 +1,4 @@
-//! The faults and the operator's actions that disturb a cluster.
+//! The faults and operator actions that the simulator injects.
 
 use model::{NodeId, ResourceId};
 
@@ -8,13 +8,13 @@ use crate::invariants::healthy_node::Harm;
 use crate::setting::{Fencing, RESOURCES, TOKEN_MS};
 use crate::world::{Happening, World};
 
-/// A fault of one node, or an action of the operator on it.
+/// A fault or an operator action that affects one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
     PowerLoss,
-    /// The node daemon is killed and is back well within the token.
+    /// The node daemon is killed and restarts well within the token timeout.
     DaemonRestart,
-    /// The node daemon is killed and may be back too late.
+    /// The node daemon is killed and may restart after the token timeout.
     DaemonOutage,
     ExecutorRestart,
     ResourceCrash,
@@ -23,17 +23,17 @@ enum Fault {
     SlowDisk,
     BrokenConnection,
     ClockStep,
-    /// Nothing gets from this node to one other node, and perhaps nothing back.
+    /// Traffic from this node to one other node is dropped, sometimes in both directions.
     Cut,
     /// The nodes split into two sides.
     Partition,
     CableOut,
-    /// The cable returns at about the time at which the other nodes give up on this one.
+    /// The cable is unplugged for about one token timeout.
     CableOutForToken,
     /// Heartbeats get through, messages do not.
     NoMessages,
     DaemonPause,
-    /// The loop of the node daemon hangs, its heartbeat thread does not.
+    /// The node daemon's main loop hangs while its heartbeat thread keeps running.
     LoopHang,
     ExecutorPause,
     /// The executor hangs until it is restarted, or until the host reboots.
@@ -51,7 +51,7 @@ enum Fault {
     Cleanup,
 }
 
-/// Each fault with its share of all faults.
+/// The faults with their relative weights.
 const FAULTS: [(u64, Fault); 28] = [
     (12, Fault::PowerLoss),
     (8, Fault::DaemonRestart),
@@ -129,7 +129,7 @@ impl Fault {
             | Self::Standby
             | Self::Disable
             | Self::Cleanup
-            // it harms the nodes of the smaller side, which need not include this one
+            // A partition harms the nodes on the smaller side, which may not include this node.
             | Self::Partition => Harm::None,
             Self::Maintenance => Harm::Unmanaged,
             Self::CableOut | Self::CableOutForToken | Self::DaemonPause | Self::HostPause => {
@@ -172,7 +172,7 @@ impl World {
         self.inject(node, fault);
     }
 
-    /// Draws the duration of a fault, and returns its end.
+    /// Picks a random duration for a fault and returns its end time.
     fn draw_end(&mut self, shortest_ms: u64, longest_ms: u64) -> u64 {
         let ms = self.chance.between(shortest_ms, longest_ms);
         self.note(|| format!("  for {ms} ms"));
@@ -238,7 +238,7 @@ impl World {
         }
     }
 
-    /// Asks for a change of the configuration, and for its reversal some time later.
+    /// Requests a configuration change and schedules its reversal.
     fn change(&mut self, node: NodeId, wish: Wish, reversal: Wish) {
         if self.client.configured {
             self.ask(node, wish);
@@ -247,7 +247,8 @@ impl World {
         }
     }
 
-    /// Ends a resource behind the cluster's back. Its monitor must notice that.
+    /// Stops a random active resource without notifying the cluster. The resource's monitor must
+    /// detect this.
     fn crash_resource(&mut self, node: NodeId) {
         let active = &self.host(node).active;
         let all = RESOURCES.map(ResourceId::from);
@@ -274,7 +275,7 @@ impl World {
             }
             _ => self.ids().into_iter().partition(|id| *id == node),
         };
-        // nobody can tell which of two equal sides has the fault
+        // If both sides have the same size, either may be blamed for the fault.
         let harmed = if side.len() == rest.len() { &rest[..] } else { &[] };
         for node in side.iter().chain(harmed) {
             self.causes.touch(*node);
@@ -287,7 +288,8 @@ impl World {
         for (from, to) in &cuts {
             self.cut(*from, *to);
         }
-        // several cuts together can part a node from the majority although none was aimed at it
+        // Several cuts together can separate a node from the majority, even if none targeted that
+        // node.
         let ids = self.ids();
         for node in ids.iter().copied() {
             let reached =
@@ -303,8 +305,8 @@ impl World {
         self.at(end, Happening::Mend(cuts));
     }
 
-    /// Returns `true` if a hang without an end may begin: fencing must work, and the other nodes
-    /// must be able to decide on it.
+    /// Returns `true` if a permanent hang may be injected. This requires working fencing and no
+    /// other hung node.
     fn may_hang_for_ever(&self) -> bool {
         self.setting.fencing.works() && self.hosts.values().all(|host| host.hang.is_none())
     }

@@ -1,7 +1,7 @@
-//! Fence agents and the devices behind them.
+//! Simulates fence agents and their devices.
 //!
-//! A device acts some time after its agent has started, on whichever boot of the target is there
-//! at that moment. The agent reports later, sometimes after the target has booted again.
+//! A device acts some time after its agent starts, on whichever boot of the target is current then.
+//! The agent reports later, sometimes after the target has rebooted.
 
 use model::NodeId;
 use node::core::Input;
@@ -15,11 +15,12 @@ use crate::step::Step;
 use crate::watchdog::MSGWAIT_MS;
 use crate::world::{Happening, World};
 
-/// The longest time until a device gives the storage back. It is below the token, because nobody
-/// can recall the request of a node that is paused or lost.
+/// The maximum time that a device needs to restore storage access.
+///
+/// It is below the token timeout, because the request of a paused or lost node cannot be canceled.
 const UNFENCE_MS: u64 = 400;
 
-/// The longest time from the action of a device until its agent ends.
+/// The maximum time from a device's action until its agent exits.
 const LATE_REPORT_MS: u64 = 5_000;
 
 impl World {
@@ -60,7 +61,7 @@ impl World {
         }
     }
 
-    /// Kills a fence agent. If its device has not acted yet, it does not act.
+    /// Kills a fence agent. This cancels the device's action if it has not happened yet.
     pub(crate) fn stop_fence_agent(&mut self, by: NodeId, run: u64) {
         let boots = self.host(by).boots;
         let is_meant = |agent: &AgentRun| (agent.by, agent.boots, agent.run) == (by, boots, run);
@@ -69,7 +70,7 @@ impl World {
         }
     }
 
-    /// Lets a device act. It does so even if the node that asked is gone by now.
+    /// Performs a device's action, even if the requesting node has failed in the meantime.
     pub(crate) fn device_acts(&mut self, number: u64) {
         let Some(agent) = self.agents.get(&number).copied() else { return };
         let may_fail = self.has_random_failures();
@@ -77,8 +78,8 @@ impl World {
             Device::Broken => true,
             Device::Unreliable => self.chance.permille(600),
             Device::SbdDisk if !self.reaches_sbd_disk(agent.by) => true,
-            // As with SCSI reservations, a node that is cut off cannot cut off another one. Otherwise
-            // both nodes of a pair could confirm each other off and keep running.
+            // As with SCSI reservations, a fenced node cannot fence another node. Otherwise both
+            // nodes of a two-node cluster could fence each other and keep running.
             Device::Storage if !agent.switches_on && self.host(agent.by).cut_off_at.is_some() => {
                 true
             }
@@ -89,7 +90,8 @@ impl World {
             return self.end_fence_agent(number, Err("the device does not respond".to_owned()));
         }
         if !self.host(agent.by).is_in_boot(agent.boots) {
-            // nobody knows of this action, so its target is lost like after a power failure
+            // The cluster never learns of this action, so it counts as a new fault, like a power
+            // failure.
             self.causes.note_fault();
         }
         if agent.switches_on {
@@ -101,7 +103,7 @@ impl World {
         let wait_ms = if agent.device == Device::SbdDisk { MSGWAIT_MS } else { 0 };
         let ends = (self.now + self.chance.below(late_ms)).min(agent.deadline);
         let ends = ends.max(self.now + wait_ms);
-        // an agent can fail after its device has acted
+        // An agent can fail after its device has acted.
         let succeeds = ends <= agent.deadline && !(may_fail && self.chance.permille(30));
         if !succeeds {
             self.causes.note_fault();
@@ -164,14 +166,14 @@ impl World {
         self.hold(outcome);
     }
 
-    /// Reports the end of a fence agent to the node daemon of its host.
+    /// Reports a fence agent's result to the node daemon on the agent's host.
     pub(crate) fn end_fence_agent(&mut self, number: u64, result: Result<String, String>) {
         let Some(AgentRun { by, boots, run, device, target, .. }) = self.agents.remove(&number)
         else {
             return;
         };
         if device == Device::SbdDisk && result.is_ok() {
-            // the target has had `msgwait` to reset itself
+            // The target has had `msgwait` to reset itself.
             self.host(target).lost_with.clear();
         }
         self.note(|| format!("n{by} hears from {} about n{target}: {result:?}", device.id()));
@@ -187,7 +189,7 @@ impl World {
         self.after(0, Happening::Input { node: by, life, input });
     }
 
-    /// Tells a new node daemon about the fence agents of earlier ones.
+    /// Passes the fence agents that previous incarnations started to a new node daemon.
     pub(crate) fn inherit_fence_agents(&mut self, node: NodeId, life: u64) {
         let runs = self.host(node).fence_runs.clone();
         for (run, FenceRun { origin, timeout_ms, result }) in runs {

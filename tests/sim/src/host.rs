@@ -1,4 +1,4 @@
-//! A host: its power, its disk, the processes on it, and what really runs there.
+//! The state of a simulated host: power, disk, processes and active resources.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,111 +15,113 @@ use crate::devices::Device;
 use crate::disk::Disk;
 use crate::setting::Fencing;
 
-/// A node daemon whose loop hangs for longer stops its heartbeats.
+/// The time after which a node daemon with a hung main loop stops sending heartbeats.
 pub(crate) const STUCK_MS: u64 = 5_000;
 
-/// See the module.
+/// A simulated host.
 #[derive(Debug)]
 pub(crate) struct Host {
     pub(crate) powered: bool,
-    /// The time at which the power last came or went.
+    /// The time of the last power-on or power-off.
     pub(crate) switched_at: u64,
     /// The power supplies that a device has switched off. The host needs one of two.
     pub(crate) supplies_off: BTreeSet<Device>,
-    /// The host can write to the shared storage. This outlasts a boot.
+    /// `true` if the host can write to the shared storage. A reboot does not change this.
     pub(crate) has_storage: bool,
-    /// The time at which a device took the storage, until a device gives it back.
+    /// The time at which a device revoked storage access, or `None` if access is not revoked.
     pub(crate) cut_off_at: Option<u64>,
-    /// The last boot, counted like `boots`, that added to `lost_with`.
+    /// The value of `boots` when resources were last added to `lost_with`.
     pub(crate) lost_in_boot: u64,
-    /// No node has learned that the host was cut off.
+    /// `true` if no node has learned that this host's storage access was revoked.
     pub(crate) is_cut_off_unnoticed: bool,
     pub(crate) sbd: Sbd,
-    /// The error of the wall clock.
+    /// The offset of this host's wall clock from the true time.
     pub(crate) clock_offset_ms: i64,
-    /// A hang that only the cluster can end, and its start.
+    /// A hang that only the cluster can resolve, and its start time.
     pub(crate) hang: Option<(Hang, u64)>,
-    /// Every stop fails.
+    /// `true` if every stop operation fails.
     pub(crate) stops_fail: bool,
     /// The resources whose last stop has failed.
     pub(crate) failed_stops: BTreeSet<ResourceId>,
     /// The time at which the last start or stop ended.
     pub(crate) changed_at: u64,
-    /// The highest authority that an executor has accepted in this boot, by the simulator's account.
+    /// The highest command authority accepted by an executor in this boot, as tracked by the
+    /// simulator.
     pub(crate) highest: Authority,
     /// The authority that the executor has stored for its successor in this boot.
     pub(crate) stored_authority: Option<Authority>,
     pub(crate) boot: BootId,
-    /// Counts boots, so that what was meant for an earlier one is recognised.
+    /// The number of boots, used to discard events meant for an earlier boot.
     pub(crate) boots: u64,
     pub(crate) disk: Disk,
-    /// Of `pcs cluster setup`.
+    /// `true` if `pcs cluster setup` has marked this host as part of a new cluster.
     pub(crate) marked: bool,
-    /// The copy of its transient attributes in `/run/systole`.
+    /// The copy of the transient node attributes in `/run/systole`.
     pub(crate) kept_attributes: String,
-    /// The boot and the last time in which its node daemon had quorum.
+    /// The boot id and time at which the node daemon last had quorum.
     pub(crate) had_quorum: Option<(model::BootId, u64)>,
     pub(crate) incarnation: u64,
     pub(crate) last_view: u64,
     pub(crate) core: Option<DaemonLife>,
     pub(crate) executor: Option<ExecutorLife>,
-    /// Counts lives of the executor.
+    /// The number of executor incarnations so far.
     pub(crate) executor_lives: u64,
-    /// What is truly active here.
+    /// The resources that are really active on this host.
     pub(crate) active: BTreeSet<ResourceId>,
-    /// What was active, or being started, when the power went, while nobody can know that it is
-    /// not any more.
+    /// The resources that were active or starting at a power loss, until the cluster can know that
+    /// they are stopped.
     pub(crate) lost_with: BTreeSet<ResourceId>,
     pub(crate) processes: BTreeMap<u64, Process>,
-    /// What runners have finished and nobody has discarded: `/run/systole/ops`.
+    /// The running operations and undiscarded results of runner processes, by call id
+    /// (`/run/systole/ops`).
     pub(crate) calls: BTreeMap<i64, Call>,
-    /// `/run/systole/fence-runs`, by the number of the run.
+    /// The contents of `/run/systole/fence-runs`, by run id.
     pub(crate) fence_runs: BTreeMap<u64, FenceRun>,
-    /// `/run/systole/started`.
+    /// The contents of `/run/systole/started`.
     pub(crate) started: BTreeMap<ResourceId, Started>,
 }
 
 /// The state of sbd on one host.
 #[derive(Debug, Default)]
 pub(crate) struct Sbd {
-    /// The daemon's core, while the daemon runs.
+    /// The core of the sbd daemon, or `None` if the daemon is not running.
     pub(crate) guard: Option<Guard>,
-    /// The daemon does nothing until then.
+    /// The time until which the daemon is paused.
     pub(crate) frozen_until: u64,
     /// The time at which the armed watchdog resets the host.
     pub(crate) expires_at: Option<u64>,
-    /// `/run/systole/sbd-guard` exists.
+    /// `true` if `/run/systole/sbd-guard` exists.
     pub(crate) is_relied_on: bool,
     /// The content of `/run/systole/sbd-proof`.
     pub(crate) last_proof: Option<model::Monotonic>,
-    /// The mailbox was emptied in this boot.
+    /// `true` if the mailbox was cleared in this boot.
     pub(crate) has_cleared_mailbox: bool,
-    /// The mailbox holds `reset`. It outlasts a boot.
+    /// `true` if the mailbox holds a `reset` message. The message survives a reboot.
     pub(crate) has_mail: bool,
-    /// The host cannot use the disk until then. This outlasts a boot.
+    /// The time until which the host cannot access the shared disk, even after a reboot.
     pub(crate) disk_lost_until: u64,
 }
 
 impl Sbd {
-    /// Forgets everything that ends with a boot.
+    /// Clears the state that does not survive a reboot.
     pub(crate) fn power_off(&mut self) {
         let Self { has_mail, disk_lost_until, .. } = *self;
         *self = Self { has_mail, disk_lost_until, ..Self::default() };
     }
 }
 
-/// A way in which a member is half dead.
+/// A partial failure of a node that still sends heartbeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Hang {
     /// The executor hangs until it is restarted.
     Executor,
-    /// Each executor of this boot hangs.
+    /// Every executor hangs until the host reboots.
     EveryExecutor,
-    /// No messages get through in this boot, only heartbeats.
+    /// Only heartbeats get through until the host reboots.
     Messages,
 }
 
-/// One incarnation of a node daemon: the heartbeat thread and the loop.
+/// One incarnation of a node daemon, with its heartbeat thread and main loop.
 #[derive(Debug)]
 pub(crate) struct DaemonLife {
     pub(crate) life: u64,
@@ -127,27 +129,29 @@ pub(crate) struct DaemonLife {
     pub(crate) group: Group,
     pub(crate) core: NodeCore,
     pub(crate) voucher: Voucher,
-    /// The time of the last view.
+    /// The time of the last membership change.
     pub(crate) view_at: u64,
-    /// The members of all views so far.
+    /// The members of all membership views so far.
     pub(crate) met: BTreeMap<NodeId, Incarnation>,
-    /// The time of the last input or output other than a tick or a heartbeat of the log.
+    /// The time of the last input or output, other than a tick or a raft message.
     pub(crate) worked_at: u64,
-    /// The loop has ended because the node leaves; `true` if it leaves in order.
+    /// `Some` once the main loop has ended because the node is leaving. The value is `true` for a
+    /// clean shutdown.
     pub(crate) left_in_order: Option<bool>,
-    /// The node has stopped its heartbeats on purpose.
+    /// `true` if the node has deliberately suspended its heartbeats.
     pub(crate) is_withdrawn: bool,
-    /// When the group must hear a tick.
+    /// The time at which the membership core needs its next tick.
     pub(crate) group_due: u64,
-    /// The earliest wake-up that is queued.
+    /// The time of the earliest queued timer for the membership core.
     pub(crate) group_wake: u64,
-    /// The whole process stands still until then.
+    /// The time until which the whole process is paused.
     pub(crate) frozen_until: u64,
-    /// The loop alone hangs until then.
+    /// The time until which only the main loop hangs.
     pub(crate) stalled_until: u64,
-    /// Which connection to the executor it has.
+    /// The id of the current connection to the executor.
     pub(crate) executor_link: Option<u64>,
-    /// Connections with a lower number were made to a predecessor, and ended with it.
+    /// The lowest valid connection id. Connections with lower ids belonged to an earlier
+    /// incarnation.
     pub(crate) first_connection: u64,
 }
 
@@ -158,11 +162,11 @@ pub(crate) struct ExecutorLife {
     pub(crate) executor: Executor,
     pub(crate) wake: u64,
     pub(crate) frozen_until: u64,
-    /// Which connection of a node daemon is served.
+    /// The id of the current connection from the node daemon.
     pub(crate) link: Option<u64>,
 }
 
-/// A fence agent whose result no node daemon has taken yet.
+/// A fence agent run whose result no node daemon has collected yet.
 #[derive(Clone, Debug)]
 pub(crate) struct FenceRun {
     pub(crate) origin: CallOrigin,
@@ -170,22 +174,23 @@ pub(crate) struct FenceRun {
     pub(crate) result: Option<Result<String, String>>,
 }
 
-/// An agent at work.
+/// A running resource agent.
 #[derive(Clone, Debug)]
 pub(crate) struct Process {
     pub(crate) operation: Arc<Operation>,
     pub(crate) call_id: i64,
     pub(crate) began: u64,
-    /// Which incarnation of the executor waits for it, under which token.
+    /// The executor incarnation that waits for this process, and the token that it uses for the
+    /// process.
     pub(crate) watcher: Option<(u64, Token)>,
-    /// Whether it has done what it does.
+    /// `true` if the agent's effect has been applied.
     pub(crate) acted: bool,
-    /// It hangs or fails.
+    /// `true` if the agent hangs or fails.
     pub(crate) is_faulty: bool,
     pub(crate) outcome: Outcome,
 }
 
-/// An operation under a runner.
+/// An operation executed by a runner process, which outlives the executor.
 #[derive(Clone, Debug)]
 pub(crate) enum Call {
     Running(u64),
@@ -193,14 +198,15 @@ pub(crate) enum Call {
 }
 
 impl Process {
-    /// Operations that change something run under a runner, which outlives the executor.
+    /// Returns `true` if the operation uses a runner process, which outlives the executor. Only
+    /// monitors do not.
     pub(crate) fn has_runner(&self) -> bool {
         self.operation.action != AgentAction::Monitor
     }
 }
 
 impl Host {
-    /// Returns a host that has never had power.
+    /// Creates a host that has never been powered on.
     pub(crate) fn new(has_storage: bool) -> Self {
         Self {
             powered: false,
@@ -238,12 +244,12 @@ impl Host {
         }
     }
 
-    /// Returns `true` if the host runs in the boot with this number.
+    /// Returns `true` if the host is powered on and its boot number is `boots`.
     pub(crate) fn is_in_boot(&self, boots: u64) -> bool {
         self.powered && self.boots == boots
     }
 
-    /// Returns `true` if the host is free of the faults that have no known end, and of their traces.
+    /// Returns `true` if the host has no open-ended fault and no remaining effects of one.
     pub(crate) fn is_undisturbed(&self, fencing: Fencing) -> bool {
         let is_harmless = |process: &Process| !process.has_runner() && !process.is_faulty;
         self.hang.is_none()
@@ -256,7 +262,8 @@ impl Host {
             && self.processes.values().all(is_harmless)
     }
 
-    /// Returns the time until which the host was at work on its resources, or unable to work.
+    /// Returns the time until which the host was changing resources or unable to run, or `u64::MAX`
+    /// if it still is.
     pub(crate) fn busy_until(&self) -> u64 {
         let (Some(daemon), Some(executor)) = (&self.core, &self.executor) else { return u64::MAX };
         let is_busy = |process: &Process| process.has_runner() || process.is_faulty;
@@ -272,7 +279,7 @@ impl Host {
             .max(executor.frozen_until)
     }
 
-    /// Tells whether a resource is active here, or an agent is at work that may make it so.
+    /// Returns `true` if `resource` is active or starting on this host.
     pub(crate) fn may_have(&self, resource: &ResourceId) -> bool {
         self.active.contains(resource)
             || self.processes.values().any(|process| {

@@ -1,11 +1,12 @@
-//! A whole cluster under one seed: the shipped cores of two to five nodes, with a simulated
-//! network, disk, clock, agents and fence devices between them.
+//! A deterministic simulator for clusters of two to five nodes.
 //!
-//! Each host has what a real one has: a heartbeat thread (`membership::core::Group`), a loop
-//! (`node::core::NodeCore`), an executor (`lrmd::core::Executor`), a scheduler (`pengine::schedule`) and
-//! perhaps sbd (`sbd::core::Guard`). Only their I/O is simulated. A run has two phases: faults,
-//! during which nothing unsafe may happen, and calm, after which the cluster must be healthy. The
-//! invariants are in `invariants`, a file each.
+//! It runs the production cores with a simulated network, disk, clock, agents and fence devices.
+//! Each host has a heartbeat thread (`membership::core::Group`), a main loop
+//! (`node::core::NodeCore`), an executor (`lrmd::core::Executor`), a scheduler
+//! (`pengine::schedule`) and optionally sbd (`sbd::core::Guard`). Only their I/O is simulated.
+//!
+//! A run has two phases. In the fault phase, nothing unsafe may happen. In the calm phase, the
+//! cluster must become healthy. The module `invariants` has one file per invariant.
 
 #![allow(
     unreachable_pub,

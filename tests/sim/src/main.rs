@@ -1,5 +1,5 @@
-//! `sim --seeds N --steps M`: runs seeds until all are done, and prints for each that failed the one
-//! line that runs it again.
+//! The simulator's command line: `sim --seeds N --steps M`. For each failed seed, it prints the
+//! command that reproduces the failure.
 
 #![allow(clippy::print_stdout, reason = "this is a command line")]
 
@@ -11,7 +11,7 @@ use std::time::Instant;
 use clap::Parser;
 use sim::{Counts, Order, Protection, run};
 
-/// A run of at least so many seeds and steps must reach everything that the report counts.
+/// The minimum numbers of seeds and steps at which every coverage counter must be nonzero.
 const COVERING: (u64, u64) = (100, 400);
 
 /// The sums over all seeds.
@@ -64,7 +64,7 @@ fn main() -> ExitCode {
     let arguments = Arguments::parse();
     let (first, count) =
         arguments.seed.map_or((arguments.first, arguments.seeds), |seed| (seed, 1));
-    // a panic in a core is reported as the seed's failure
+    // Suppress panic messages, because a panic in a core is reported as the seed's failure.
     if !arguments.trace {
         std::panic::set_hook(Box::new(|_| {}));
     }

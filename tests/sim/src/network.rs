@@ -1,5 +1,7 @@
-//! The network: heartbeats that get lost, doubled, delayed and overtaken; links between node daemons that
-//! keep their order, stall while a direction is cut, and break.
+//! The simulated network.
+//!
+//! Heartbeats can be lost, duplicated, delayed and reordered. Connections between node daemons
+//! preserve order, stall while a direction is cut, and can break.
 
 use membership::core::beat::Heartbeat;
 use model::group::LinkId;
@@ -10,22 +12,23 @@ use node::core::message::PeerMessage;
 use crate::host::Hang;
 use crate::world::{Happening, World};
 
-/// Between two attempts to dial.
+/// The interval between connection attempts.
 const DIAL_PAUSE_MS: u64 = 60;
 
-/// Directions between nodes, each as sender and receiver.
+/// A list of network directions as `(sender, receiver)`.
 pub(crate) type Directions = Vec<(NodeId, NodeId)>;
 
-/// A node daemon's outgoing link to another one.
+/// A node daemon's outgoing connection to a peer.
 #[derive(Debug, Default)]
 pub(crate) struct Wire {
-    /// The connection that is up, if one is.
+    /// The id of the established connection, if any.
     up: Option<u64>,
-    /// The newest connection the other end has taken: what comes from an older one is dropped.
+    /// The id of the newest connection that the receiver has accepted. Messages from older
+    /// connections are dropped.
     newest: u64,
-    /// What was sent last arrives then, and nothing sent later arrives before.
+    /// The arrival time of the last message sent. Later messages never arrive earlier.
     last_at: u64,
-    /// Messages that a cut holds up, of this connection.
+    /// The messages on this connection that a network cut is delaying.
     stalled: Vec<(u64, Incarnation, PeerMessage)>,
     dialling: bool,
 }
@@ -40,7 +43,7 @@ impl World {
         self.is_cut(from, to) || self.muted.contains(&(from, to))
     }
 
-    /// Sends a heartbeat to some nodes.
+    /// Sends a heartbeat to the nodes in `to`, with random loss, duplication and delay.
     pub(crate) fn send_heartbeat(
         &mut self,
         from: NodeId,
@@ -58,7 +61,7 @@ impl World {
                 continue;
             }
             for _ in 0..=u64::from(self.chance.permille(doubled)) {
-                // mostly quick, sometimes as slow as it gets
+                // Most heartbeats are fast, but one in ten may take up to the maximum delay.
                 let longest = if self.chance.permille(100) { delay } else { delay.min(3) };
                 let after = self.chance.between(0, longest);
                 let heartbeat = Box::new(heartbeat.clone());
@@ -67,7 +70,7 @@ impl World {
         }
     }
 
-    /// Sends on a link, or drops the message when the link is not up.
+    /// Sends a message to a peer, or drops it if the connection is down.
     pub(crate) fn send(&mut self, from: NodeId, to: NodeId, message: PeerMessage) {
         let Some(incarnation) = self.hosts.get(&from).map(|host| Incarnation(host.incarnation))
         else {
@@ -88,7 +91,8 @@ impl World {
         self.at(at, Happening::Said { from, to, connection, incarnation, message });
     }
 
-    /// Something arrives at the other end.
+    /// Delivers a message to its receiver, unless its connection or its sender's incarnation is
+    /// stale.
     pub(crate) fn said(
         &mut self,
         from: NodeId,
@@ -110,7 +114,7 @@ impl World {
         self.input(to, life, Input::Peer { from, message });
     }
 
-    /// A node daemon dials another one.
+    /// Tries to connect one node daemon to another.
     pub(crate) fn dial(&mut self, from: NodeId, to: NodeId) {
         let reachable = !self.is_blocked(from, to) && !self.is_blocked(to, from);
         let here = self.hosts.get(&from).and_then(|host| host.core.as_ref());
@@ -139,7 +143,7 @@ impl World {
         self.after(0, Happening::Input { node: from, life, input: Box::new(Input::PeerUp(to)) });
     }
 
-    /// Begins to dial, unless that is going on.
+    /// Schedules a connection attempt, unless one is already pending.
     pub(crate) fn dial_later(&mut self, from: NodeId, to: NodeId, after: u64) {
         if let Some(wire) = self.wires.get_mut(&(from, to))
             && !wire.dialling
@@ -149,7 +153,7 @@ impl World {
         }
     }
 
-    /// Breaks a link at its sender's end. What is on its way may or may not arrive.
+    /// Breaks a connection at the sender's end. Messages in flight may or may not arrive.
     pub(crate) fn break_wire(&mut self, from: NodeId, to: NodeId) {
         let connection = self.number();
         let arrives = self.chance.permille(500);
@@ -170,7 +174,7 @@ impl World {
         self.dial_later(from, to, DIAL_PAUSE_MS);
     }
 
-    /// The node daemon of a node, or its host, is gone: all its links are.
+    /// Breaks all connections from and to `node`.
     pub(crate) fn break_wires_of(&mut self, node: NodeId) {
         for other in self.ids().into_iter().filter(|other| *other != node) {
             self.break_wire(node, other);
@@ -178,7 +182,8 @@ impl World {
         }
     }
 
-    /// Cuts a direction: what is said meanwhile is held up, and a cut that lasts breaks the link.
+    /// Cuts one direction. Messages are delayed during the cut, and a long cut breaks the
+    /// connection.
     pub(crate) fn cut(&mut self, from: NodeId, to: NodeId) {
         let faults = self.cut.entry((from, to)).or_default();
         *faults += 1;
@@ -194,7 +199,7 @@ impl World {
         self.wires.keys().copied().filter(|(from, to)| *from == node || *to == node).collect()
     }
 
-    /// Lets only heartbeats through from and to a node; returns the directions.
+    /// Blocks everything except heartbeats from and to `node`, and returns the affected directions.
     pub(crate) fn mute(&mut self, node: NodeId) -> Directions {
         let directions = self.connections_of(node);
         for (from, to) in directions.iter().copied() {
@@ -221,7 +226,7 @@ impl World {
         }
     }
 
-    /// Ends one fault in each of these directions.
+    /// Removes one cut from each direction. A direction works again when it has no cuts left.
     pub(crate) fn mend(&mut self, directions: &[(NodeId, NodeId)]) {
         for (from, to) in directions.iter().copied() {
             let Some(faults) = self.cut.get_mut(&(from, to)) else { continue };
@@ -234,7 +239,8 @@ impl World {
         }
     }
 
-    /// Lets messages through again, except those of a node whose messages hang for the whole boot.
+    /// Unblocks messages in the given directions, except for a node whose messages are blocked
+    /// until it reboots.
     pub(crate) fn unmute(&mut self, directions: &[(NodeId, NodeId)]) {
         for (from, to) in directions.iter().copied() {
             let hangs = |node| matches!(self.host(node).hang, Some((Hang::Messages, _)));
@@ -244,7 +250,7 @@ impl World {
         }
     }
 
-    /// Delivers the messages that were held up, in order.
+    /// Delivers the delayed messages in order.
     fn release(&mut self, from: NodeId, to: NodeId) {
         if self.is_blocked(from, to) {
             return;

@@ -1,4 +1,5 @@
-//! Boots, resets and power losses of hosts, and the start and the orderly stop of their cluster.
+//! Simulates host boots, resets and power losses, and the start and clean shutdown of a host's
+//! daemons.
 
 use membership::core::Event;
 use model::{AgentAction, Authority, BootId, NodeId};
@@ -8,14 +9,14 @@ use crate::host::Hang;
 use crate::protection::Protection;
 use crate::world::{Happening, World};
 
-/// A node daemon that leaves waits so long for the other nodes to notice.
+/// The time that a leaving node daemon waits for its peers to notice.
 const LEAVE_MS: u64 = 1_000;
 
-/// The interval at which a node daemon that has left tries to tell sbd.
+/// The retry interval for notifying sbd that the node has left.
 const TELL_SBD_MS: u64 = 50;
 
 impl World {
-    /// Boots a host, unless it runs or its power supplies are off.
+    /// Boots a host, unless it is already running or both its power supplies are off.
     pub(crate) fn power_on(&mut self, node: NodeId) {
         if self.host(node).powered || self.host(node).supplies_off.len() == 2 {
             return;
@@ -57,13 +58,13 @@ impl World {
         self.boot_later(node);
     }
 
-    /// Takes the power from a host. Only the synced part of its disk is certain to remain.
+    /// Powers off a host. Only synced disk writes are certain to survive.
     pub(crate) fn power_off(&mut self, node: NodeId, why: &str) {
         if !self.host(node).powered {
             return;
         }
         self.note(|| format!("n{node} power off: {why}"));
-        // the executor must not react to the end of the node daemon
+        // Remove the executor first, so that it does not react to the node daemon's exit.
         self.host(node).executor = None;
         self.end_daemon(node);
         let (now, mut chance) = (self.now, self.chance.clone());
@@ -92,7 +93,7 @@ impl World {
         self.chance = chance;
     }
 
-    /// Ends the loop of a node daemon that may leave, and tells the other nodes.
+    /// Ends the main loop of a leaving node daemon and schedules the notification of its peers.
     pub(crate) fn leave(&mut self, node: NodeId, life: u64, in_order: bool) {
         self.note(|| format!("n{node} leaves, in order: {in_order}"));
         if !in_order {
@@ -102,7 +103,7 @@ impl World {
         daemon.left_in_order = Some(in_order);
         self.host(node).kept_attributes.clear();
         self.host(node).had_quorum = None;
-        // its last messages go out first
+        // Let the daemon's last messages go out first.
         self.after(20, Happening::LeaveGroup { node, life });
         self.after(LEAVE_MS, Happening::Left { node, life });
     }

@@ -1,38 +1,43 @@
-//! Protections that can be removed on purpose, to see that the invariants notice.
+//! Protections that can be disabled deliberately, to test that the invariants detect the resulting
+//! bugs.
 //!
-//! Some protections are removed where the simulated world touches a core. A [`Safeguard`]
-//! sits inside a core, which asks whether it is enabled.
+//! The simulator disables some protections by altering a core's inputs or outputs. A [`Safeguard`]
+//! is a switch that the core itself checks.
 
 use model::Safeguard;
 
 use crate::chance::Chance;
 use crate::setting::{Fencing, Setting};
 
-/// One protection.
+/// A safety mechanism that the simulator can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Protection {
-    /// An executor refuses commands under a lower authority than the highest seen: the world raises the
-    /// authority of late ones at their door.
+    /// An executor rejects commands with a stale authority. To disable this, the simulator raises
+    /// the authority of late commands.
     Authority,
-    /// What is answered for is on disk first: the world says so long before it is.
+    /// A write is on disk before it is acknowledged. To disable this, the simulator acknowledges
+    /// writes early.
     Persistence,
-    /// An executor that starts again takes up what runs under runners: the world does not tell it.
+    /// A restarted executor adopts the operations of its runner processes. To disable this, the
+    /// simulator hides those operations.
     TakingUp,
-    /// A new DC learns what is under way: the world takes it out of the executor's histories.
+    /// A new DC learns of pending operations. To disable this, the simulator removes them from the
+    /// executor's history.
     Adoption,
-    /// Fencing is confirmed when the node is off: the device says so without doing it.
+    /// A fencing is confirmed only when the node is off. To disable this, the device reports
+    /// success without acting.
     Proof,
-    /// A node that answers is not off, whatever a device says: the device counts as one that leaves nodes
-    /// running.
+    /// A node that still responds does not count as off, whatever a device reports. To disable
+    /// this, the device is declared as one that leaves nodes running.
     Silence,
-    /// A boot has an id of its own: hosts keep theirs.
+    /// Each boot has a unique id. To disable this, hosts keep their boot id across reboots.
     BootId,
     /// A rule inside a core.
     Safeguard(Safeguard),
 }
 
 impl Protection {
-    /// All of them, by name.
+    /// All protections with their command-line names.
     pub const ALL: [(&'static str, Self); 17] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
@@ -53,7 +58,8 @@ impl Protection {
         ("tie-breaker-handover", Self::Safeguard(Safeguard::TieBreakerHandover)),
     ];
 
-    /// Tells whether the cluster of a seed has what it protects from.
+    /// Returns `true` if the cluster generated from `seed` can have the failure that this
+    /// protection prevents.
     pub fn matters_to(self, seed: u64) -> bool {
         self != Self::Silence
             || Setting::draw(&mut Chance::new(seed)).fencing == Fencing::WrongOutlet
@@ -67,7 +73,7 @@ impl Protection {
         }
     }
 
-    /// Finds one by name.
+    /// Returns the protection with the given command-line name.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.iter().find(|(known, _)| *known == name).map(|(_, protection)| *protection)
     }

@@ -1,4 +1,5 @@
-//! One seed: faults for a while, then none, and everything must be whole.
+//! Runs the simulation for one seed: a fault phase, then a calm phase in which the cluster must
+//! become healthy.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -9,52 +10,52 @@ use crate::invariants::{afterwards, kept_writes};
 use crate::protection::Protection;
 use crate::world::World;
 
-/// Simulated time of a step; in each something may go wrong.
+/// The simulated duration of a step. Each step may inject a fault.
 const STEP_MS: u64 = 40;
 
-/// The time in which a cluster must become healthy after the last fault. The slowest recovery is that
-/// of a half-dead member, which invariant 10 limits.
+/// The time in which a cluster must become healthy after the last fault. The slowest recovery is
+/// from a hung member, which invariant 10 limits.
 const WHOLE_WITHIN_MS: u64 = 180_000;
 
-/// It must stay whole for so long.
+/// The time for which the cluster must stay healthy.
 const STEADY_MS: u64 = 1_000;
 
-/// Between two looks at whether it is whole.
+/// The interval between health checks.
 const LOOK_MS: u64 = 250;
 
-/// What to run.
+/// The parameters of a simulation run.
 #[derive(Clone, Copy, Debug)]
 pub struct Order {
-    /// Everything follows from this.
+    /// The seed that determines the cluster and all random events.
     pub seed: u64,
-    /// How many steps with faults.
+    /// The number of steps in the fault phase.
     pub steps: u64,
-    /// A protection to remove.
+    /// The protection to disable, if any.
     pub removed: Option<Protection>,
-    /// Whether to keep the event log.
+    /// `true` to record the event log.
     pub trace: bool,
 }
 
-/// What came of it.
+/// The result of a simulation run.
 #[derive(Debug, Default)]
 pub struct Report {
-    /// Which invariant did not hold, and how.
+    /// A description of the violated invariant, or `None` if the run passed.
     pub failure: Option<String>,
-    /// The event log, if it was wanted.
+    /// The event log. It is empty unless tracing was requested.
     pub trace: Vec<String>,
-    /// How much happened.
+    /// The number of events processed.
     pub events: u64,
-    /// The steps of recoveries that the run has reached.
+    /// The coverage counters.
     pub counts: Counts,
-    /// How many plans were made.
+    /// The number of scheduler runs.
     pub plans: u64,
-    /// How many writes were acknowledged.
+    /// The number of acknowledged configuration writes.
     pub writes: usize,
-    /// Simulated milliseconds from the end of the faults until the cluster was whole.
+    /// The simulated time from the end of the faults until the cluster was healthy.
     pub whole_after_ms: u64,
 }
 
-/// Runs a seed. A panic in a core is a failure like any other.
+/// Runs the simulation for one seed. A panic in a core is reported as a failure.
 pub fn run(order: Order) -> Report {
     Safeguard::disable_only(order.removed.and_then(Protection::safeguard));
     let mut world = World::new(order.seed, order.removed, order.trace);
@@ -77,7 +78,7 @@ pub fn run(order: Order) -> Report {
     }
 }
 
-/// Runs both phases; returns the duration of the second one.
+/// Runs the fault phase and the calm phase, and returns the duration of the calm phase.
 fn carry_out(world: &mut World, steps: u64) -> u64 {
     for _ in 0..steps {
         world.run_until(world.now + STEP_MS);

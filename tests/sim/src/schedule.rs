@@ -1,4 +1,4 @@
-//! Decides when faults come: at random, after the cluster has settled, or at a step of a recovery.
+//! Schedules faults: at random times, after the cluster has settled, or at a recovery step.
 
 use model::NodeId;
 
@@ -8,14 +8,15 @@ use crate::setting::{Fencing, Pace};
 use crate::step::{STEPS, Step};
 use crate::world::{Happening, World};
 
-/// The cluster has settled when it has been idle and complete for so long.
+/// The time for which the cluster must be idle and complete to count as settled.
 const SETTLED_MS: u64 = 400;
 
-/// The time after which the operator repairs a host that the cluster has left off or cut off.
+/// The time after which the operator repairs a host that the cluster has left powered off or
+/// without storage.
 const OPERATOR_MS: u64 = 12_000;
 
 impl World {
-    /// Injects a fault if one is due, and lets users make requests.
+    /// Injects a fault if one is due, and occasionally sends a configuration write.
     pub(crate) fn disturb(&mut self) {
         let node = self.any_node();
         let has_settled = self.look_for_settling();
@@ -36,8 +37,8 @@ impl World {
         self.inject_any(node);
     }
 
-    /// Notes that `actor` has reached a step in the recovery of `subject`. The step may trigger a
-    /// second fault on one of them or on any node.
+    /// Records that `actor` has reached a step in the recovery of `subject`. This may trigger a
+    /// second fault on either node or on a random one.
     pub(crate) fn reach(&mut self, step: Step, actor: NodeId, subject: NodeId) {
         if self.calm || self.schedule.trigger.take_if(|trigger| *trigger == step).is_none() {
             return;
@@ -57,7 +58,8 @@ impl World {
         }
     }
 
-    /// Returns `true` if the cluster has recovered from all faults. They then excuse no fencing.
+    /// Returns `true` if the cluster has recovered from all faults, and then clears the faults so
+    /// that they no longer justify a fencing.
     fn look_for_settling(&mut self) -> bool {
         let is_idle = self.schedule.faults_end_at <= self.now
             && self.client.is_content()
@@ -80,14 +82,14 @@ impl World {
         true
     }
 
-    /// Notes a fault that lasts `ms`.
+    /// Records a fault that lasts `ms`, and returns its end time.
     pub(crate) fn lasts(&mut self, ms: u64) -> u64 {
         self.schedule.idle_since = None;
         self.schedule.faults_end_at = self.schedule.faults_end_at.max(self.now + ms);
         self.now + ms
     }
 
-    /// Checks the invariants that limit a duration, and does the operator's work.
+    /// Checks the time-limited invariants and performs the operator's pending actions.
     pub(crate) fn supervise(&mut self) {
         self.pursue();
         let outcome = deadlines::check(&self.hosts, self.now, self.schedule.faults_end_at);
@@ -103,9 +105,11 @@ impl World {
         }
     }
 
-    /// Does the work that the cluster leaves to the operator: switches on a host whose `on` has failed,
-    /// reboots a host that stays cut off from the storage or that hangs without resources, and repairs the
-    /// firewall of a node that no other one can replace.
+    /// Performs the repairs that the cluster leaves to the operator:
+    ///
+    /// - Powers on a host whose `on` action failed.
+    /// - Reboots a host that stays without storage, or that hangs and has no resources.
+    /// - Repairs the firewall of a node that no other node can replace.
     fn repair(&mut self, node: NodeId) {
         let now = self.now;
         let breaks_tie = self.setting.fencing == Fencing::Watchdog && node == NodeId(1);
@@ -140,7 +144,7 @@ impl World {
         }
     }
 
-    /// Ends the faults. A hang without an end remains: the cluster must deal with it.
+    /// Ends the fault phase. Permanent hangs remain, because the cluster must resolve them.
     pub(crate) fn calm_down(&mut self) {
         self.note(|| "calm".to_owned());
         self.calm = true;
@@ -152,7 +156,7 @@ impl World {
             host.disk.slow = (0, 0);
             host.stops_fail = false;
         }
-        // the operator's cleanup may move resources
+        // Count the operator's cleanup as a fault, because it may move resources.
         self.causes.note_fault();
         self.wish_all_well();
     }

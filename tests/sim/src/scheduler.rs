@@ -1,4 +1,4 @@
-//! The scheduler as a node daemon's shell calls it: the shipped one, and its objections.
+//! Runs the production scheduler and its plan checks, as a node daemon's I/O layer does.
 
 use std::sync::Arc;
 
@@ -6,20 +6,21 @@ use cib::Element;
 use crmd::core::interface::Severity;
 use model::WallTime;
 
-/// What the shell makes of an answer.
+/// A transition graph and the highest severity of the scheduler's messages.
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) graph: Arc<Element>,
     pub(crate) severity: Severity,
 }
 
-/// Makes a plan.
+/// Runs the scheduler on a CIB. Returns an error if the plan fails its consistency checks.
 pub(crate) fn plan(document: &Element, now: WallTime) -> Result<Answer, String> {
     let options = pengine::Options::default();
     let plan = pengine::schedule(document, now, &options);
     let status = pengine::status::read(document, now, &options);
     let mut objections = pengine::check::objections(&status, &plan.graph);
-    // No constraint of a random world makes a cycle. The controller resolves one that an unfencing makes.
+    // The generated constraints never form a cycle. A cycle caused by unfencing is allowed, because
+    // the controller resolves it.
     let unfences =
         plan.graph.descendants().any(|one| one.get("CRM_meta_stonith_action") == Some("on"));
     objections.extend(pengine::check::cycle(&plan.graph).filter(|_| !unfences));

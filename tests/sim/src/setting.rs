@@ -1,4 +1,4 @@
-//! The cluster of one seed: its size, its fencing, its timing and the pace of its faults.
+//! The randomly chosen parameters of a simulated cluster: size, fencing, timing and fault rate.
 
 use std::collections::BTreeMap;
 
@@ -7,19 +7,20 @@ use model::{NodeId, NodeName};
 
 use crate::chance::Chance;
 
-/// The resources, by id. `first` and `second` form a group.
+/// The resource ids. `first` and `second` form a group.
 pub const RESOURCES: [&str; 4] = ["a", "b", "first", "second"];
 
 /// The resource whose stop takes up to [`Setting::slow_stop_ms`].
 pub const SLOW_RESOURCE: &str = "b";
 
-/// Silence after which a peer counts as lost.
+/// The token timeout, after which a silent peer counts as lost.
 pub const TOKEN_MS: u64 = 1_000;
 
-/// The way in which a cluster fences. It decides which faults the cluster can survive safely.
+/// The fencing setup of a cluster. It determines which faults the cluster can survive safely.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fencing {
-    /// `stonith-enabled=false`. Nodes are lost only by losing power; otherwise nothing can be promised.
+    /// `stonith-enabled=false`. Nodes fail only by power loss, because no other node failure is
+    /// safe without fencing.
     Disabled,
     /// Every attempt fails, so the resources of a lost node start nowhere else.
     Failing,
@@ -48,54 +49,55 @@ impl Fencing {
         matches!(self, Self::Watchdog | Self::SbdDisk)
     }
 
-    /// Returns `true` if only a power loss may make a node silent, because nothing stops a silent node.
+    /// Returns `true` if power loss is the only safe node failure, because nothing can stop an
+    /// unresponsive node.
     pub fn loses_only_power(self) -> bool {
         matches!(self, Self::Disabled | Self::WrongOutlet)
     }
 }
 
-/// The arrival of faults.
+/// The timing of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pace {
-    /// Faults come at any time, in so many of a thousand steps.
+    /// Each step injects a fault with a probability of `permille` thousandths.
     Random { permille: u64 },
-    /// A fault comes when the cluster has settled. Only a second fault interrupts the recovery.
+    /// A fault is injected each time the cluster has settled. Only a triggered second fault can
+    /// interrupt the recovery.
     Episodes,
 }
 
-/// One seed's cluster.
+/// The parameters of a simulated cluster.
 #[derive(Clone, Debug)]
 pub struct Setting {
-    /// From 2 to 5.
+    /// The number of nodes, from 2 to 5.
     pub nodes: u32,
-    /// Heartbeat links of each node.
+    /// The number of heartbeat links per node.
     pub links: u32,
     pub fencing: Fencing,
     pub pace: Pace,
-    /// `no-quorum-policy`.
     pub no_quorum_policy: &'static str,
-    /// Heartbeats lost, in a thousand.
+    /// The probability that a heartbeat is lost, in thousandths.
     pub loss: u64,
-    /// Heartbeats doubled, in a thousand.
+    /// The probability that a heartbeat is duplicated, in thousandths.
     pub doubled: u64,
-    /// The longest delay of a heartbeat. A delay above the interval reorders heartbeats.
+    /// The maximum delay of a heartbeat. A delay above the heartbeat interval reorders heartbeats.
     pub delay_ms: u64,
-    /// The longest time of an ordinary write to disk.
+    /// The maximum duration of a normal disk write.
     pub write_ms: u64,
-    /// The longest time from the start of a fence agent until its device acts.
+    /// The maximum time from the start of a fence agent until its device acts.
     pub device_ms: u64,
-    /// `pcmk_delay_max`. During the delay, nodes that have lost each other may meet again.
+    /// The value of `pcmk_delay_max`. Separated nodes may reconnect during this delay.
     pub fence_delay_ms: u64,
     /// The interval of all monitors.
     pub monitor_ms: u64,
-    /// The longest stop of [`SLOW_RESOURCE`].
+    /// The maximum duration of a stop of [`SLOW_RESOURCE`].
     pub slow_stop_ms: u64,
-    /// Whether resource agents, fence agents and the scheduler also fail at random.
+    /// `true` if resource agents, fence agents and the scheduler also fail at random.
     pub random_failures: bool,
 }
 
 impl Setting {
-    /// Draws a cluster.
+    /// Generates random cluster parameters.
     pub fn draw(chance: &mut Chance) -> Self {
         let nodes = chance.weighted(&[(6, 2), (9, 3), (2, 4), (3, 5)]);
         let fencing = chance.weighted(&[
@@ -120,7 +122,7 @@ impl Setting {
             fencing,
             pace,
             no_quorum_policy: chance.weighted(&[(7, "stop"), (3, "freeze")]),
-            // low enough that chance alone never loses a token's worth of heartbeats in a row
+            // Keep the loss low enough that it never causes a token timeout by itself.
             loss: chance.below(if links == 1 { 30 } else { 120 }),
             doubled: chance.below(60),
             delay_ms: chance.between(1, 150),
@@ -138,19 +140,19 @@ impl Setting {
         (1..=self.nodes).map(|id| (NodeId(id), NodeName::from(format!("n{id}")))).collect()
     }
 
-    /// Returns `true` if each node of a pair has quorum alone.
+    /// Returns `true` for `two_node` mode, in which each node has quorum alone.
     pub fn is_two_node(&self) -> bool {
         self.nodes == 2 && self.fencing != Fencing::Watchdog
     }
 
-    /// Returns the group's part of corosync.conf.
+    /// Returns the membership settings, parsed from a generated `corosync.conf`.
     ///
     /// # Panics
-    /// If the text below is no valid corosync.conf.
+    /// Panics if the generated file is invalid.
     #[allow(clippy::expect_used, reason = "the text is a constant of this file")]
     pub fn group_conf(&self) -> GroupConf {
         let two_node = u32::from(self.is_two_node());
-        // as `pcs stonith sbd enable` sets it
+        // Enable the tie breaker as `pcs stonith sbd enable` does.
         let tie_breaker =
             u32::from(self.fencing == Fencing::Watchdog && self.nodes.is_multiple_of(2));
         let node = |id| {

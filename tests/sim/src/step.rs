@@ -1,4 +1,4 @@
-//! The steps of a recovery, at which a second fault can strike.
+//! The recovery steps that can trigger a second fault.
 
 /// A step of a recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,7 +13,8 @@ pub(crate) enum Step {
     Unfencing,
 }
 
-/// All steps. Only a cluster that fences by storage reaches the last one.
+/// All recovery steps. Only a cluster with storage fencing reaches `Unfencing`, which must stay
+/// last.
 pub(crate) const STEPS: [Step; 8] = [
     Step::LossSeen,
     Step::Election,

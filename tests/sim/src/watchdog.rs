@@ -1,6 +1,6 @@
-//! sbd on each host: the shipped core, the watchdog that it feeds, and its mailbox on a shared disk.
+//! Simulates sbd on each host: the production core, its watchdog and its mailbox on a shared disk.
 //!
-//! The watchdog is hardware. It keeps running while the processes of its host are paused.
+//! The watchdog models hardware, so it keeps running while the host's processes are paused.
 
 use std::time::Duration;
 
@@ -20,10 +20,10 @@ const TIMEOUTS: Timeouts = Timeouts { watchdog: 3, allocate: 2, interval: 1, msg
 
 const WATCHDOG_MS: u64 = TIMEOUTS.watchdog as u64 * 1_000;
 
-/// The time after which a message in a mailbox has had its effect.
+/// The time after which a mailbox message is assumed to have taken effect.
 pub(crate) const MSGWAIT_MS: u64 = TIMEOUTS.msgwait as u64 * 1_000;
 
-/// The interval at which sbd is told the time and reads its mailbox.
+/// The interval at which sbd ticks and reads its mailbox.
 const TICK_MS: u64 = 500;
 
 impl World {
@@ -37,18 +37,19 @@ impl World {
         deadlines.all(|at| at >= self.schedule.faults_end_at + WATCHDOG_MS)
     }
 
-    /// Kills the daemon. It starts again with its next tick, and the watchdog keeps running.
+    /// Kills the sbd daemon. It restarts on its next tick, and the watchdog keeps running.
     pub(crate) fn kill_sbd(&mut self, node: NodeId) {
         let Some(guard) = self.host(node).sbd.guard.take() else { return };
         let sbd = &mut self.host(node).sbd;
         sbd.last_proof = guard.last_proof().or(sbd.last_proof);
         if sbd.expires_at.is_some() && guard.last_proof().is_some() {
-            // the kernel feeds a watchdog that is closed unexpectedly
+            // The kernel feeds a watchdog once when it is closed unexpectedly.
             self.feed_watchdog(node);
         }
     }
 
-    /// Starts the daemon if it does not run, lets it read its disk, and tells it the time.
+    /// Runs one tick of sbd, restarting the daemon if necessary and reading the mailbox if there is
+    /// a disk.
     pub(crate) fn sbd_ticks(&mut self, node: NodeId, boots: u64) {
         if !self.host(node).is_in_boot(boots) {
             return;
@@ -75,7 +76,8 @@ impl World {
         }
     }
 
-    /// Lets the node daemon report to sbd and announce its watchdog, as its I/O layer does.
+    /// Sends the node daemon's state to sbd and announces the watchdog to the core, as the real I/O
+    /// layer does.
     pub(crate) fn vouch(&mut self, node: NodeId, life: u64) {
         let (now, two_node) = (self.now, self.setting.is_two_node());
         let Some(daemon) = self.daemon_of(node, life) else { return };
@@ -99,7 +101,7 @@ impl World {
         }
     }
 
-    /// Sends a report of the node daemon to sbd; returns `true` if sbd has received it.
+    /// Sends the node daemon's state to sbd. Returns `true` if sbd received it.
     pub(crate) fn report_to_sbd(&mut self, node: NodeId, state: ClusterState) -> bool {
         let now = self.now;
         let sbd = &self.host(node).sbd;
@@ -117,7 +119,7 @@ impl World {
         for effect in effects {
             match effect {
                 Effect::Arm { .. } => {
-                    // the cluster of a host starts when sbd is ready
+                    // A host's cluster daemons start once sbd is ready.
                     if self.host(node).sbd.expires_at.is_none() {
                         self.start_cluster(node, 0);
                     }
@@ -144,7 +146,7 @@ impl World {
         }
         self.count_fencing(node);
         if self.setting.fencing == Fencing::SbdDisk && !self.host(node).sbd.has_mail {
-            // the other nodes know nothing of this reset, and must still fence the node
+            // The other nodes are unaware of this reset and must still fence the node.
             self.causes.note_fault();
         }
         self.reset(node, "sbd");

@@ -1,4 +1,4 @@
-//! The world: one queue of happenings, in order of their time, and everything they happen to.
+//! The state of the simulation and its time-ordered event queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,13 +23,13 @@ use crate::protection::Protection;
 use crate::setting::{Fencing, Setting};
 use crate::step::Step;
 
-/// The wall clock at the beginning: 2026-01-01.
+/// The wall-clock time at the start of a simulation: 2026-01-01.
 const EPOCH_MS: i64 = 1_767_225_600_000;
 
-/// Events at one instant; more means that two parts answer each other for ever.
+/// The maximum number of events at one instant. Exceeding it indicates a livelock.
 const AT_ONCE_MAX: u64 = 100_000;
 
-/// Something that is going to happen.
+/// A scheduled simulation event.
 #[derive(Debug)]
 pub(crate) enum Happening {
     PowerOn {
@@ -43,7 +43,7 @@ pub(crate) enum Happening {
         node: NodeId,
         boots: u64,
     },
-    /// The heartbeat thread's timer.
+    /// The heartbeat thread's timer fires.
     GroupWake {
         node: NodeId,
         life: u64,
@@ -54,28 +54,28 @@ pub(crate) enum Happening {
         link: LinkId,
         heartbeat: Box<Heartbeat>,
     },
-    /// The loop's timer.
+    /// The main loop's timer fires.
     DaemonTick {
         node: NodeId,
         life: u64,
     },
-    /// The loop hears something.
+    /// The main loop receives an input.
     Input {
         node: NodeId,
         life: u64,
         input: Box<Input>,
     },
-    /// A write of the log ends.
+    /// A disk write of the replicated log completes.
     DiskDone {
         node: NodeId,
         life: u64,
     },
-    /// A node daemon dials another one.
+    /// A node daemon tries to connect to a peer.
     Dial {
         from: NodeId,
         to: NodeId,
     },
-    /// What was said on a peer link arrives.
+    /// A peer message arrives.
     Said {
         from: NodeId,
         to: NodeId,
@@ -83,13 +83,13 @@ pub(crate) enum Happening {
         incarnation: Incarnation,
         message: Box<PeerMessage>,
     },
-    /// A peer link that is cut for so long breaks.
+    /// A peer connection times out if it is still blocked.
     GiveUp {
         from: NodeId,
         to: NodeId,
         connection: u64,
     },
-    /// A node daemon dials its executor.
+    /// A node daemon tries to connect to its executor.
     DialExecutor {
         node: NodeId,
         life: u64,
@@ -108,24 +108,24 @@ pub(crate) enum Happening {
         node: NodeId,
         life: u64,
     },
-    /// An agent does what it does.
+    /// A resource agent's action takes effect.
     Acts {
         node: NodeId,
         process: u64,
     },
-    /// An agent's process ends.
+    /// A resource agent's process exits.
     Ends {
         node: NodeId,
         process: u64,
     },
-    /// The executor learns that an agent's process has ended.
+    /// The executor is notified that an agent's process has exited.
     Exited {
         node: NodeId,
         life: u64,
         token: Token,
         outcome: Box<Outcome>,
     },
-    /// The executor gets a ping of its node daemon.
+    /// The executor receives a ping from its node daemon.
     ExecutorPinged {
         node: NodeId,
         life: u64,
@@ -142,21 +142,21 @@ pub(crate) enum Happening {
         node: NodeId,
         boots: u64,
     },
-    /// The watchdog resets its host, unless it was fed since.
+    /// The watchdog resets its host, unless it was fed in the meantime.
     WatchdogExpires {
         node: NodeId,
     },
-    /// The heartbeat thread checks whether the loop is stuck.
+    /// The heartbeat thread checks whether the main loop is stuck.
     LoopChecked {
         node: NodeId,
         life: u64,
     },
-    /// A node daemon that leaves tells its heartbeat thread.
+    /// A leaving node daemon notifies its heartbeat thread.
     LeaveGroup {
         node: NodeId,
         life: u64,
     },
-    /// A node daemon has left the group.
+    /// A node daemon has left the membership.
     Left {
         node: NodeId,
         life: u64,
@@ -165,29 +165,29 @@ pub(crate) enum Happening {
         node: NodeId,
         step: Step,
     },
-    /// A cut of the network ends.
+    /// A network cut ends.
     Mend(Directions),
     /// Messages get through again.
     Unmute(Directions),
     StopsWork {
         node: NodeId,
     },
-    /// The operator wants something done, and asks until it is done.
+    /// The operator queues a request that is retried until it succeeds.
     Wished(Wish),
 }
 
-/// The state that decides when the next fault comes.
+/// The state that determines when the next fault is injected.
 #[derive(Debug, Default)]
 pub(crate) struct Schedule {
     /// The step that triggers a second fault.
     pub(crate) trigger: Option<Step>,
     /// The time at which all faults with a known end have ended.
     pub(crate) faults_end_at: u64,
-    /// The start of the time in which the cluster has been idle and complete.
+    /// The time since which the cluster has been idle and complete.
     pub(crate) idle_since: Option<u64>,
 }
 
-/// See the module.
+/// The complete state of a simulation.
 #[derive(Debug)]
 pub struct World {
     pub(crate) setting: Setting,
@@ -196,17 +196,17 @@ pub struct World {
     pub(crate) chance: Chance,
     pub(crate) calm: bool,
     pub(crate) removed: Option<Protection>,
-    /// By when it happens, when it was first due (what a process that stands still has to catch up
-    /// with comes in order), and a number.
+    /// The pending events, keyed by delivery time, original due time and a sequence number. The due
+    /// time keeps the backlog of a paused process in order.
     queue: BTreeMap<(u64, u64, u64), Happening>,
     numbers: u64,
     pub(crate) hosts: BTreeMap<NodeId, Host>,
     pub(crate) wires: BTreeMap<(NodeId, NodeId), Wire>,
-    /// The directions that carry nothing, each with the number of faults that cut it.
+    /// The cut network directions, each with the number of active faults that cut it.
     pub(crate) cut: BTreeMap<(NodeId, NodeId), u32>,
     /// The directions that carry only heartbeats.
     pub(crate) muted: BTreeSet<(NodeId, NodeId)>,
-    /// The fence agents that run.
+    /// The running fence agents.
     pub(crate) agents: BTreeMap<u64, AgentRun>,
     pub(crate) devices_fail_until: u64,
     pub(crate) schedule: Schedule,
@@ -217,14 +217,14 @@ pub struct World {
     pub(crate) failure: Option<String>,
     pub(crate) trace: Option<Vec<String>>,
     at_once: u64,
-    /// How much happened.
+    /// The number of events processed.
     pub(crate) events: u64,
     pub(crate) plans: u64,
     pub(crate) plan_failure: Option<String>,
 }
 
 impl World {
-    /// Makes the world of a seed: hosts without power, which comes in the first second.
+    /// Creates the simulation for a seed. The hosts power on during the first simulated second.
     pub fn new(seed: u64, removed: Option<Protection>, trace: bool) -> Self {
         let mut chance = Chance::new(seed);
         let setting = Setting::draw(&mut chance);
@@ -269,13 +269,13 @@ impl World {
         world
     }
 
-    /// Returns a number that nothing else has.
+    /// Returns a new unique number.
     pub(crate) fn number(&mut self) -> u64 {
         self.numbers += 1;
         self.numbers
     }
 
-    /// Writes a line of the event log, if somebody reads it.
+    /// Appends a line to the event log if tracing is enabled.
     pub(crate) fn note(&mut self, line: impl FnOnce() -> String) {
         let now = self.now;
         if let Some(trace) = &mut self.trace {
@@ -283,7 +283,7 @@ impl World {
         }
     }
 
-    /// Notes that something must not be; the first such thing counts.
+    /// Records the result of an invariant check. Only the first violation is kept.
     pub(crate) fn hold(&mut self, outcome: Result<(), String>) {
         if let Err(why) = outcome {
             self.note(|| format!("VIOLATED {why}"));
@@ -307,12 +307,12 @@ impl World {
         WallTime(EPOCH_MS + offset_ms) + self.now
     }
 
-    /// Reads both clocks of a node daemon that started at `began`.
+    /// Returns the monotonic and wall-clock time of a node daemon that started at `began`.
     pub(crate) fn clocks(&self, node: NodeId, began: u64) -> Now {
         Now { monotonic: Monotonic(self.now - began), wall: self.wall(node) }
     }
 
-    /// Returns the clocks as the node daemon of `node` reads them.
+    /// Returns the monotonic and wall-clock time of the current node daemon on `node`.
     pub(crate) fn daemon_clocks(&self, node: NodeId) -> Now {
         let daemon = self.hosts.get(&node).and_then(|host| host.core.as_ref());
         self.clocks(node, daemon.map_or(self.now, |daemon| daemon.began))
@@ -331,7 +331,7 @@ impl World {
         self.hosts.keys().copied().collect()
     }
 
-    /// Lets everything happen until then, or until something must not be.
+    /// Processes events until the time `end` or the first violation.
     pub fn run_until(&mut self, end: u64) {
         while self.failure.is_none() {
             match self.queue.first_key_value() {
@@ -400,7 +400,8 @@ impl World {
         }
     }
 
-    /// Queues again what is for a process that stands still.
+    /// Requeues an event and returns `None` if its target process is paused. Otherwise returns the
+    /// event.
     fn put_off(&mut self, due: u64, number: u64, happening: Happening) -> Option<Happening> {
         let until = match &happening {
             Happening::GroupWake { node, .. }
@@ -430,7 +431,7 @@ impl World {
         Some(happening)
     }
 
-    /// Returns the finished or running operation under a call of a former incarnation.
+    /// Returns the running or finished operation that an earlier executor started with `call_id`.
     pub(crate) fn call(&mut self, node: NodeId, call_id: i64) -> Option<Call> {
         self.host(node).calls.get(&call_id).cloned()
     }

@@ -1,5 +1,7 @@
-//! A few seeds of the simulator: the cluster is safe and becomes whole, runs repeat themselves to
-//! the letter, and the invariants notice when a protection is missing. Many more seeds:
+//! Runs a few simulator seeds.
+//!
+//! The tests check that the cluster is safe and recovers, that runs are reproducible, and that the
+//! invariants detect a disabled protection. For more seeds, use
 //! `cargo run --release --bin sim -- --seeds 2000 --steps 1000`.
 
 use sim::{Counts, Order, Protection, run};
@@ -34,8 +36,8 @@ fn a_seed_is_the_same_run_every_time() {
     }
 }
 
-/// Seeds within which a missing protection must be noticed. `.ci/run` searches for the protections that need many
-/// seeds, with an optimised build.
+/// The number of seeds within which a disabled protection must be detected. `.ci/run` uses an
+/// optimized build for the protections that need more seeds.
 const NOTICED_WITHIN: u64 = 400;
 
 fn is_noticed(removed: Protection) -> bool {

@@ -1,17 +1,18 @@
-//! Installs services that a lab runs, without starting them on this machine.
+//! Installs the packages of services that a lab runs, without starting the services on this
+//! machine.
 
 use std::path::Path;
 use std::process::Command;
 
 use lab::hosts::{LabError, io_error};
 
-/// What the scripts of packages ask before they start a service.
+/// The hook that package scripts consult before they start a service.
 const POLICY: &str = "/usr/sbin/policy-rc.d";
 
 /// Installs the packages that are missing.
 ///
 /// # Errors
-/// `apt-get` failed.
+/// Returns an error if `apt-get` fails.
 pub(crate) fn install(packages: &[&str]) -> Result<(), LabError> {
     let missing: Vec<&str> = packages.iter().copied().filter(|name| !is_installed(name)).collect();
     if missing.is_empty() {
@@ -37,7 +38,7 @@ fn is_installed(package: &str) -> bool {
     asked.is_ok_and(|said| said.stdout == b"installed")
 }
 
-/// Has packages start nothing.
+/// Writes a `policy-rc.d` that forbids starting any service.
 fn write_policy() -> std::io::Result<()> {
     use std::os::unix::fs::PermissionsExt as _;
     std::fs::write(POLICY, "#!/bin/sh\nexit 101\n")?;

@@ -1,4 +1,5 @@
-//! Long tests on real processes. They need root and may install packages, so they are not part of `systole`.
+//! Long-running tests with real processes. They need root and may install packages, so they are not
+//! part of `systole`.
 
 pub mod agents;
 pub mod chaos;

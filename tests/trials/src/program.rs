@@ -1,4 +1,4 @@
-//! Finds the `systole` that the hosts of a trial run.
+//! Locates the `systole` binary that the test hosts run.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -6,7 +6,8 @@ use std::process::Command;
 use lab::enter;
 use lab::hosts::{LabError, io_error};
 
-/// Returns the `systole` beside this program. Under `cargo run` it is built first, with the same profile.
+/// Returns the path of the `systole` binary next to this program. Under `cargo run`, it is first
+/// built with the same profile.
 pub(crate) fn systole() -> Result<PathBuf, LabError> {
     let own = std::env::current_exe().map_err(io_error("find this program"))?;
     let program = own.with_file_name("systole");

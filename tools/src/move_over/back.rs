@@ -1,4 +1,4 @@
-//! The way back to Pacemaker.
+//! `systole move-back`: migrates a running cluster back to Pacemaker.
 
 use cib::Element;
 use cib::move_over::{self, Mark, Phase, SavedNode};
@@ -28,9 +28,9 @@ pub(super) fn prepare(force: bool) -> Result<(), Error> {
     Ok(())
 }
 
-/// Returns what Pacemaker may lack.
+/// Returns findings for the agents and schema versions that Pacemaker may not support.
 fn only_in_systole(document: &Element) -> Vec<Finding> {
-    // Pacemaker's packages bring their own provider back.
+    // The `pacemaker` provider is fine, because Pacemaker's packages reinstall it.
     let is_ours = |agent: &pcs::agent::AgentName| {
         agent.standard == "ocf"
             && agent.provider.as_deref() != Some("pacemaker")
@@ -58,7 +58,7 @@ fn only_in_systole(document: &Element) -> Vec<Finding> {
     all
 }
 
-/// Returns `true` for the feature sets from 3.20 on.
+/// Returns `true` for feature set 3.20 and later.
 fn is_of_pacemaker_3(feature_set: &str) -> bool {
     let numbers: Vec<u32> =
         feature_set.split('.').map_while(|number| number.parse().ok()).collect();
@@ -71,7 +71,8 @@ pub(super) fn finish(force: bool) -> Result<(), Error> {
         return Err(Error::PacemakerIsDown);
     }
     progress("Waiting until Pacemaker has found all nodes and resources ...");
-    // systemd reports Pacemaker as started before it answers. If it never does, the next query has the reason.
+    // Pacemaker does not respond immediately after systemd starts it. If it never does, the next
+    // query reports the error.
     let _answers = cluster::wait_for("the start of Pacemaker", || Ok(cluster::query().is_ok()));
     let mark = Mark::of(&cluster::query()?)
         .filter(|mark| mark.phase == Phase::Leaving)
@@ -97,7 +98,8 @@ pub(super) fn finish(force: bool) -> Result<(), Error> {
         )));
     }
     cluster::set_maintenance(false)?;
-    // The mark stays, so that a later Systole knows that its old log is outdated.
+    // Keep the marker, so that a later Systole installation knows that its replicated log is
+    // outdated.
     cluster::set_mark(Mark { phase: Phase::Left, ..mark }, &[])?;
     cluster::output(
         "crm_attribute",
@@ -136,7 +138,9 @@ fn restore_attributes() -> Result<(), Error> {
     Ok(())
 }
 
-/// A node that no longer runs its resources has rebooted. Its promotion scores would favour outdated data.
+/// Returns `true` if a node runs none of its former resources, which indicates a reboot.
+///
+/// Restoring such a node's promotion scores would favor outdated data.
 fn has_rebooted(before: &SavedNode, now: &SavedNode) -> bool {
     !before.running.is_empty() && !before.running.iter().any(|id| now.running.contains(id))
 }

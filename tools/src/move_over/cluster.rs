@@ -1,4 +1,4 @@
-//! The running cluster, through the installed tools: Pacemaker's or Systole's.
+//! Accesses the running cluster through the installed tools, whether Pacemaker's or Systole's.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -11,7 +11,7 @@ use corosync_conf::{Conf, NodeEntry};
 
 use super::{Error, progress};
 
-/// Timeout for each wait on the cluster.
+/// The timeout for each wait on the cluster.
 const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Returns `true` if Systole's node daemon runs on this host.
@@ -19,7 +19,7 @@ pub(super) fn is_systole() -> bool {
     Live::connect("systole").is_ok()
 }
 
-/// Runs a program and returns what it prints.
+/// Runs a program and returns its stdout.
 pub(super) fn output(
     program: &str,
     arguments: &[&str],
@@ -37,12 +37,13 @@ pub(super) fn output(
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
-    // These would turn the tools to a file.
+    // These variables would make the tools use a file instead of the live cluster.
     command.env_remove("CIB_file").env_remove("CIB_shadow");
     let done = command.spawn().and_then(|mut child| {
         let written =
             child.stdin.take().map(|mut pipe| pipe.write_all(input.unwrap_or_default().as_bytes()));
-        // The exit status says why a program has not read its input.
+        // Ignore write errors, because the exit status explains why the program did not read its
+        // input.
         drop(written);
         child.wait_with_output()
     });
@@ -56,7 +57,7 @@ pub(super) fn output(
     Ok(String::from_utf8_lossy(&done.stdout).into_owned())
 }
 
-/// Returns the configuration with its status.
+/// Returns the live CIB, including the status section.
 pub(super) fn query() -> Result<Element, Error> {
     cib::parse(&output("cibadmin", &["--query"], None)?).map_err(|error| Error::Tool {
         command: "cibadmin --query".to_owned(),
@@ -64,7 +65,7 @@ pub(super) fn query() -> Result<Element, Error> {
     })
 }
 
-/// Returns the node that this host is.
+/// Returns the local node's entry in `corosync.conf`.
 pub(super) fn local_node(conf: &Conf) -> Result<&NodeEntry, Error> {
     let id = output("crm_node", &["--cluster-id"], None)?;
     let node = conf.nodes.values().find(|node| node.id.to_string() == id.trim());
@@ -88,7 +89,9 @@ pub(super) fn set_maintenance(is_on: bool) -> Result<(), Error> {
     .map(drop)
 }
 
-/// Sets the mark and the saved nodes in one change. The values can be too long for a command line.
+/// Stores the migration marker and the saved node data in one CIB change.
+///
+/// The XML is piped, because the values can be too long for a command line.
 pub(super) fn set_mark(mark: Mark, nodes: &[SavedNode]) -> Result<(), Error> {
     const SET: &str = "cib-bootstrap-options";
     let pair = |name: &str, value: String| {
@@ -115,7 +118,7 @@ pub(super) fn wait_until_idle() -> Result<(), Error> {
         .map(drop)
 }
 
-/// Waits until a condition holds; `what` names it in the error.
+/// Polls a condition until it is true. `what` describes the condition in the timeout error.
 #[allow(clippy::disallowed_methods, reason = "a command without an executor")]
 pub(super) fn wait_for(
     what: &'static str,
@@ -143,9 +146,9 @@ pub(super) fn nodes(document: &Element) -> Vec<SavedNode> {
     for node in &mut nodes {
         let running =
             state.nodes.iter().filter(|known| known.id == node.id).flat_map(|known| &known.running);
-        // A fence device is not found running after a stop of the daemons.
+        // Skip fence devices, because probes do not find them running after the daemons restart.
         let running = running.filter(|id| !devices.contains(&id.split(':').next()));
-        // The instances of a clone get their numbers anew.
+        // Strip the instance numbers of clones, because they are reassigned.
         node.running = running.filter_map(|id| id.split(':').next()).map(str::to_owned).collect();
     }
     nodes

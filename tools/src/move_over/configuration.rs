@@ -1,4 +1,4 @@
-//! Checks of the whole cluster: its configuration and its state.
+//! Cluster-wide migration checks of the configuration and the status.
 
 use cib::Element;
 use client::move_over::{Objection, first_plan, state};
@@ -8,10 +8,10 @@ use super::finding::Finding;
 
 const NOT_YET: &str = "Systole does not run this yet; remove it, or stay with Pacemaker";
 
-/// Agents that need corosync's libraries.
+/// The agents that need corosync's libraries.
 const NEED_COROSYNC: [&str; 4] = ["controld", "o2cb", "lvmlockd", "clvm"];
 
-/// Returns what the cluster uses and Systole lacks.
+/// Returns findings for the features that the cluster uses but Systole does not support.
 pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
     let mut all = Vec::new();
     let mut lacks = |text: String| all.push(Finding::blocker(text, NOT_YET));
@@ -51,9 +51,10 @@ pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
     all
 }
 
-/// Returns the nodes that are away, and the changes that the cluster has not made yet.
+/// Returns findings for offline nodes and pending actions.
 ///
-/// The new program probes each resource and takes its parameters for applied, so a pending restart would be lost.
+/// After the migration, probes treat each resource's current parameters as applied, so a pending
+/// restart would be lost.
 pub(super) fn unsettled(document: &Element) -> Vec<Finding> {
     let state = state(document);
     let absent = state.nodes.iter().filter(|node| !node.online || node.pending || node.unclean);

@@ -1,10 +1,10 @@
-//! The findings of the checks before a move.
+//! The findings of the pre-migration checks.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The severity of a finding. A blocker stops the move unless it is forced.
+/// The severity of a finding. A blocker stops the migration unless `--force` is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Severity {
@@ -12,11 +12,11 @@ pub(super) enum Severity {
     Warning,
 }
 
-/// One thing that would not work, or that could not be checked.
+/// A problem found before a migration, or a check that could not be run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Finding {
     pub(super) severity: Severity,
-    /// The node that it is about; none for the whole cluster.
+    /// The affected node, or `None` for the whole cluster.
     pub(super) node: Option<String>,
     pub(super) text: String,
     pub(super) remedy: String,

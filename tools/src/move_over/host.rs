@@ -1,4 +1,5 @@
-//! Checks of this host: its key, agents, sbd, units, and its way to the other nodes.
+//! Migration checks of the local host: its key, agents, sbd, systemd units and connectivity to the
+//! other nodes.
 
 use std::path::Path;
 
@@ -10,7 +11,7 @@ use sbd::settings::Settings;
 use super::cluster::output;
 use super::finding::Finding;
 
-/// The packages that Systole's package replaces, on Debian and with rpm.
+/// The Debian and RPM packages that Systole's package replaces.
 const REPLACED: [&str; 9] = [
     "corosync",
     "pacemaker",
@@ -23,7 +24,7 @@ const REPLACED: [&str; 9] = [
     "sbd",
 ];
 
-/// The units of the cluster itself.
+/// The systemd units that belong to the cluster stack itself.
 const OWN_UNITS: [&str; 5] = [
     "corosync.service",
     "corosync-notifyd.service",
@@ -32,7 +33,7 @@ const OWN_UNITS: [&str; 5] = [
     "sbd.service",
 ];
 
-/// Returns what would not work on this host.
+/// Runs all checks of the local host.
 pub(super) fn findings(document: &Element, conf: &Conf, me: &NodeEntry) -> Vec<Finding> {
     let mut all = Vec::from_iter(key(conf));
     all.extend(agents(document));
@@ -45,7 +46,7 @@ pub(super) fn findings(document: &Element, conf: &Conf, me: &NodeEntry) -> Vec<F
     all.into_iter().map(|finding| finding.on(me.name.as_str())).collect()
 }
 
-/// corosync can run without a key, and Systole cannot.
+/// Checks the cluster key, which corosync can do without but Systole requires.
 fn key(conf: &Conf) -> Option<Finding> {
     let error =
         membership::heartbeat::cluster_key(conf, &client::hosts::paths().corosync_authkey())
@@ -79,8 +80,10 @@ fn alerts(document: &Element) -> Vec<Finding> {
     .collect()
 }
 
-/// Pacemaker can take a lost node for off after `stonith-watchdog-timeout` although sbd has disks. Systole does not,
-/// because such a node keeps running while it can read them.
+/// Checks the sbd settings.
+///
+/// Pacemaker can consider a lost node off after `stonith-watchdog-timeout` even if sbd has disks.
+/// Systole does not, because such a node keeps running while it can read the disks.
 fn sbd(document: &Element, settings: impl FnOnce() -> Result<Settings, String>) -> Option<Finding> {
     let property = |name| pcs::property::value(document, name);
     property("have-watchdog").filter(|value| model::is_true(value))?;
@@ -122,13 +125,15 @@ fn goes_with_package(file: &Path, what: &str) -> Option<Finding> {
     ))
 }
 
-/// Returns the replaced package among the owners of a file, which dpkg prints as `NAME, NAME:ARCH: PATH`.
+/// Returns the replaced package that owns a file, if any. `owners` has dpkg's format,
+/// `NAME, NAME:ARCH: PATH`.
 fn replaced_package(owners: &str) -> Option<&'static str> {
     let names = || owners.split([',', ':', '\n']).map(str::trim);
     REPLACED.into_iter().find(|package| names().any(|name| name == *package))
 }
 
-/// Returns the units that systemd stops together with Pacemaker or corosync.
+/// Returns a finding for each active unit that systemd would stop together with Pacemaker or
+/// corosync.
 fn dependent_units() -> Vec<Finding> {
     let show = [
         "show",

@@ -1,6 +1,7 @@
-//! `systole move-over` and `systole move-back`: the exchange of Pacemaker and Systole under running resources.
+//! `systole move-over` and `systole move-back`: migration between Pacemaker and Systole while
+//! resources keep running.
 //!
-//! [`cib::move_over`] defines the state that the configuration stores during a move.
+//! [`cib::move_over`] defines the state that is stored in the CIB during a migration.
 
 mod back;
 mod cluster;
@@ -62,7 +63,7 @@ pub enum Back {
     },
 }
 
-/// An error in a step of a move.
+/// An error in a migration step.
 #[derive(Debug, thiserror::Error)]
 enum Error {
     #[error("run this command as root")]
@@ -154,7 +155,8 @@ fn check(is_local: bool) -> Result<Report, Error> {
     Ok(Report { findings })
 }
 
-/// `pcs cluster start --all` needs a token for each node, which a cluster of crmsh lacks.
+/// Warns if pcs lacks a token for any node. `pcs cluster start --all` needs them, and a cluster
+/// managed with crmsh has none.
 fn missing_tokens(conf: &Conf) -> Option<Finding> {
     let known = client::hosts::known_hosts().ok()?.known_hosts;
     let names = client::hosts::node_names(conf);
@@ -173,13 +175,14 @@ fn read_conf() -> Result<Conf, Error> {
         .map_err(|error| Error::Conf(format!("Systole cannot use this file: {error}")))
 }
 
-/// Prints a report, and fails if it blocks the move.
+/// Prints a report and returns an error if it has a blocker, unless `force` is set.
 fn accept(report: &Report, force: bool) -> Result<(), Error> {
     say(&report.to_string());
     if report.is_blocked() && !force { Err(Error::Blocked) } else { Ok(()) }
 }
 
-/// Returns the agents of all resources and templates, each with the id of its first user.
+/// Returns the distinct agents of all resources and templates, each with the id of the first
+/// element that uses it.
 fn agents(document: &Element) -> Vec<(pcs::agent::AgentName, &str)> {
     let all =
         document.at(&["configuration", "resources"]).into_iter().flat_map(Element::descendants);

@@ -1,4 +1,4 @@
-//! Checks that the cluster's port is open for TCP. corosync needs only UDP.
+//! Checks that the cluster's port is open for TCP, which Systole needs but corosync does not.
 
 use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, ToSocketAddrs as _};
@@ -16,13 +16,13 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 /// The result of a connection attempt. While corosync runs, nothing listens on the TCP port.
 #[derive(Debug, PartialEq, Eq)]
 enum Port {
-    /// The host itself has refused the connection.
+    /// The host itself refused the connection, so the port is reachable and unused.
     Open,
     Taken,
     Closed(String),
 }
 
-/// Returns the nodes whose port this node cannot use, on any link.
+/// Returns a finding for each node and link whose TCP port this node cannot use.
 pub(super) fn findings(conf: &Conf, me: &NodeEntry) -> Vec<Finding> {
     let links = conf.nodes.values().flat_map(|node| {
         node.addresses.iter().map(move |(link, host)| (node, host, conf.port(*link)))
@@ -40,7 +40,7 @@ pub(super) fn findings(conf: &Conf, me: &NodeEntry) -> Vec<Finding> {
             ),
         )),
     };
-    // All at once, because each closed port takes the whole timeout.
+    // Probe in parallel, because each blocked port takes the whole timeout.
     std::thread::scope(|scope| {
         let probes: Vec<_> = links.map(|link| scope.spawn(move || finding(link))).collect();
         probes.into_iter().filter_map(|probe| probe.join().ok().flatten()).collect()
@@ -65,7 +65,8 @@ fn probe(host: &str, port: u16) -> Port {
 
 fn connect(address: SocketAddr) -> io::Result<Port> {
     let stream = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
-    // A firewall's "reject" gives the same error as a port without a listener, but leaves its ICMP message.
+    // A firewall's reject gives the same error as a port without a listener. Only the ICMP message
+    // in the error queue distinguishes them.
     if address.is_ipv4() {
         socket::setsockopt(&stream, sockopt::Ipv4RecvErr, &true)?;
     } else {

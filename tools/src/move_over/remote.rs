@@ -1,4 +1,4 @@
-//! Runs the checks of a host on another node, through ssh.
+//! Runs the host checks on another node through ssh.
 
 use std::fs::File;
 use std::process::Command;
@@ -7,10 +7,10 @@ use corosync_conf::NodeEntry;
 
 use super::finding::{Finding, Report};
 
-/// Takes this program from the input, runs its check, and removes it.
+/// A script that reads this program from stdin, runs its local check and deletes the copy.
 const SCRIPT: &str = "sh -c 'file=$(mktemp -p /var/tmp) && cat >$file && chmod 700 $file && $file move-over check --local --json; rm -f $file'";
 
-/// Returns the findings of a node, or a warning that it was not checked.
+/// Returns the findings for a remote node, or a warning if the node could not be checked.
 pub(super) fn findings(node: &NodeEntry) -> Vec<Finding> {
     let name = node.name.as_str();
     super::progress(&format!("Checking {name} ..."));
@@ -34,7 +34,7 @@ fn ask(name: &str) -> Result<Vec<Finding>, String> {
                 .output()
         })
         .map_err(|error| format!("ssh: {}", client::hosts::reason(&error)))?;
-    // A login script may print before the report.
+    // A login script may print other lines before the report.
     let printed = String::from_utf8_lossy(&output.stdout);
     let report = printed.lines().rev().find_map(|line| serde_json::from_str::<Report>(line).ok());
     report.map(|report| report.findings).ok_or_else(|| {

@@ -1,4 +1,4 @@
-//! What members make of attributes set here and there.
+//! Tests for the replication of transient attributes.
 
 use model::{Member, View};
 

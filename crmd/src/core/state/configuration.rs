@@ -1,4 +1,5 @@
-//! The committed configuration, what the controller obeys in it, and what it is asked to say.
+//! The committed configuration, its cluster options, and the retry timer for the controller's own
+//! changes to it.
 
 use std::sync::Arc;
 
@@ -13,12 +14,12 @@ use crate::core::options::Options;
 pub(in crate::core) struct Configuration {
     document: Option<Arc<Element>>,
     options: Options,
-    /// When it was last asked to say something that it does not say.
+    /// The time at which the controller last requested a change that is not committed yet.
     wished_at: Option<Monotonic>,
 }
 
 impl Configuration {
-    /// Takes what is committed now; returns whether it says something else than before.
+    /// Stores the newly committed CIB. Returns `true` if its configuration section has changed.
     pub(in crate::core) fn replace(&mut self, document: Arc<Element>, now: WallTime) -> bool {
         let same = self.document.as_ref().is_some_and(|old| {
             Arc::ptr_eq(old, &document)
@@ -30,14 +31,14 @@ impl Configuration {
         !same
     }
 
-    /// Reads the options again: rules may give them other values at another time.
+    /// Re-evaluates the options, whose values may depend on time-based rules.
     pub(in crate::core) fn read_again(&mut self, now: WallTime) {
         if let Some(document) = &self.document {
             self.options = Options::read(document, now);
         }
     }
 
-    /// Returns `<cib>` without `<status>`; none = it was not told yet.
+    /// Returns `<cib>` without `<status>`, or `None` if no CIB has been received yet.
     pub(in crate::core) fn document(&self) -> Option<&Arc<Element>> {
         self.document.as_ref()
     }
@@ -46,17 +47,18 @@ impl Configuration {
         &self.options
     }
 
-    /// Tells whether wishes may be told: once per configuration, and again after a while.
+    /// Returns `true` if the controller may request configuration changes now: once per committed
+    /// CIB, then after each retry interval.
     pub(in crate::core) fn takes_wishes(&self, now: Monotonic) -> bool {
         self.document.is_some() && self.deadline().is_none_or(|at| now >= at)
     }
 
-    /// Notes whether there was anything to wish for.
+    /// Starts the retry timer if any changes were requested, and clears it otherwise.
     pub(in crate::core) fn note_wishes(&mut self, now: Monotonic, wishes: &[Wish]) {
         self.wished_at = (!wishes.is_empty()).then_some(now);
     }
 
-    /// Returns when wishes are told again.
+    /// Returns the time at which the requested changes are sent again.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
         self.wished_at.map(|at| at + RETRY_MS)
     }

@@ -1,4 +1,4 @@
-//! The fencings that the node which decides has asked for.
+//! The fencing requests of the DC or coordinator.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,31 +6,32 @@ use model::{BootId, Monotonic, NodeId};
 
 use crate::core::graph::ActionId;
 
-/// The pause after the first failure; it doubles with each further one.
+/// The retry delay after the first failure. It doubles with each further failure.
 const PAUSE_MS: u64 = 1_000;
 
-/// The longest pause.
+/// The maximum retry delay.
 const PAUSE_MAX_MS: u64 = 60_000;
 
-/// Fencings by node, as they are under way or have failed.
+/// The pending and failed fencing requests, by node.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Fencings {
     under_way: BTreeMap<NodeId, UnderWay>,
     failed: BTreeMap<NodeId, Failed>,
-    /// Confirmed boots that the journal has.
+    /// The last boot of each node whose fencing has been logged.
     told: BTreeMap<NodeId, BootId>,
 }
 
-/// A fencing that was asked for.
+/// A pending fencing request.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct UnderWay {
     pub(in crate::core) boot: BootId,
-    /// It switches the node off; else on, which proves nothing.
+    /// `true` if the request fences the node. `false` for unfencing, which proves nothing about the
+    /// node's state.
     pub(in crate::core) ends_boot: bool,
     pub(in crate::core) since: Monotonic,
-    /// The action of the current plan that waits for it.
+    /// The action of the current plan that waits for this request.
     pub(in crate::core) action: Option<ActionId>,
-    /// Attributes that the node gets when it was switched on.
+    /// The attributes to set on the node after it has been unfenced.
     pub(in crate::core) attributes: Vec<(&'static str, String)>,
 }
 
@@ -38,22 +39,22 @@ pub(in crate::core) struct UnderWay {
 struct Failed {
     reason: String,
     times: u32,
-    /// When it is tried again; none = with the next plan.
+    /// The time of the next retry, or `None` to retry with the next plan.
     again: Option<Monotonic>,
 }
 
 impl Fencings {
-    /// Tells whether none is under way.
+    /// Returns `true` if no request is pending.
     pub(in crate::core) fn is_idle(&self) -> bool {
         self.under_way.is_empty()
     }
 
-    /// Notes one that is asked for now.
+    /// Records a new pending request.
     pub(in crate::core) fn begin(&mut self, node: NodeId, under_way: UnderWay) {
         self.under_way.insert(node, under_way);
     }
 
-    /// Returns what is under way for a node, if it is for this boot and does the same to it.
+    /// Returns a node's pending request if it matches `boot` and `ends_boot`.
     pub(in crate::core) fn get_mut(
         &mut self,
         node: NodeId,
@@ -64,13 +65,13 @@ impl Fencings {
         ((under_way.boot, under_way.ends_boot) == (boot, ends_boot)).then_some(under_way)
     }
 
-    /// Takes what is under way for a node, if it does this to it.
+    /// Removes and returns a node's pending request if it matches `ends_boot`.
     pub(in crate::core) fn end(&mut self, node: NodeId, ends_boot: bool) -> Option<UnderWay> {
         let is_meant = self.under_way.get(&node)?.ends_boot == ends_boot;
         if is_meant { self.under_way.remove(&node) } else { None }
     }
 
-    /// Parts them from the plan that they were begun for.
+    /// Detaches all pending requests from the actions of their plan.
     pub(in crate::core) fn unbind(&mut self) {
         for under_way in self.under_way.values_mut() {
             under_way.action = None;
@@ -82,13 +83,13 @@ impl Fencings {
         self.failed.remove(&node);
     }
 
-    /// Notes that a boot is confirmed off; false if the journal has it.
+    /// Records that the fencing of a boot has been logged. Returns `false` if it was logged before.
     pub(in crate::core) fn is_news(&mut self, node: NodeId, boot: BootId) -> bool {
         self.told.insert(node, boot) != Some(boot)
     }
 
-    /// Notes a failure. After a pause it is tried again; after this many attempts only with the plans
-    /// that are made anyway, see `cluster-recheck-interval`.
+    /// Records a failure and schedules a retry. After `attempts` failures, the fencing is retried
+    /// only when a plan is made for another reason, such as `cluster-recheck-interval`.
     pub(in crate::core) fn fail(
         &mut self,
         now: Monotonic,
@@ -102,7 +103,7 @@ impl Fencings {
         self.failed.insert(node, Failed { reason, times, again });
     }
 
-    /// Returns the nodes whose fencing is to be tried again now.
+    /// Returns the nodes whose retry is due, and clears their retry timers.
     pub(in crate::core) fn take_due(&mut self, now: Monotonic) -> Vec<NodeId> {
         let mut due = Vec::new();
         for (node, failed) in &mut self.failed {
@@ -113,18 +114,18 @@ impl Fencings {
         due
     }
 
-    /// Returns when one is tried again.
+    /// Returns the time of the next retry.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
         self.failed.values().filter_map(|failed| failed.again).min()
     }
 
-    /// Forgets those of other nodes.
+    /// Drops the requests and failures of all nodes that are not in `wanted`.
     pub(in crate::core) fn keep_only(&mut self, wanted: &BTreeSet<NodeId>) {
         self.failed.retain(|node, _| wanted.contains(node));
         self.under_way.retain(|node, _| wanted.contains(node));
     }
 
-    /// Returns the nodes that are waited for, and what stands in the way.
+    /// Returns each node that still has to be fenced, with a message that explains the delay.
     pub(in crate::core) fn awaited(&self, now: Monotonic) -> Vec<(NodeId, String)> {
         let under_way = self.under_way.iter().map(|(node, under_way)| {
             let seconds = now.since(under_way.since) / 1000;

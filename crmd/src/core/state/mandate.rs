@@ -1,21 +1,22 @@
-//! What this node decides, and the authority of its commands.
+//! This node's role in the cluster and the authority of its commands.
 
 use model::{Authority, Generation, Monotonic, Term};
 
 use crate::core::interface::Duty;
 
-/// What this node decides, since when, and the authority of its next command.
+/// This node's role, the time at which it took the role, and the authority of its next command.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Mandate {
     duty: Duty,
-    /// Whether there was quorum when this node began to decide.
+    /// `true` if the partition had quorum when this node took over.
     began_quorate: bool,
     since: Monotonic,
     next: Authority,
 }
 
 impl Mandate {
-    /// Begins to decide; returns whether this node has decided in this term before.
+    /// Takes over as DC or coordinator. Returns `true` if this node has already done so in this
+    /// term.
     pub(in crate::core) fn begin(
         &mut self,
         now: Monotonic,
@@ -24,14 +25,14 @@ impl Mandate {
         quorate: bool,
     ) -> bool {
         let same_term = self.term() == (generation, term);
-        // within a term numbers go on, since the executor remembers the highest
+        // Sequence numbers continue within a term, because executors remember the highest one.
         let sequence = if same_term { self.next.sequence } else { 0 };
         self.next = Authority { generation, term, sequence };
         (self.duty, self.began_quorate, self.since) = (duty, quorate, now);
         same_term
     }
 
-    /// Stops deciding.
+    /// Steps down to an ordinary member.
     pub(in crate::core) fn end(&mut self) {
         self.duty = Duty::Member;
     }
@@ -40,27 +41,27 @@ impl Mandate {
         self.duty
     }
 
-    /// Returns when this node began to decide.
+    /// Returns the time at which this node took over.
     pub(in crate::core) fn since(&self) -> Monotonic {
         self.since
     }
 
-    /// Tells whether this node decides, and its view allows what its duty does.
+    /// Returns `true` if this node is DC or coordinator and the quorum state matches that role.
     pub(in crate::core) fn allows(&self, quorate: bool) -> bool {
         match self.duty {
             Duty::Member => false,
-            // else it is about to be told its new duty
+            // If the quorum state has changed, this node is about to be assigned a new role.
             Duty::Coordinator => quorate == self.began_quorate,
             Duty::Dc => quorate,
         }
     }
 
-    /// Returns the generation and the term of the log that this node decides in.
+    /// Returns the generation and term of the replicated log in which this node took over.
     pub(in crate::core) fn term(&self) -> (Generation, Term) {
         (self.next.generation, self.next.term)
     }
 
-    /// Returns the number that the next command will have.
+    /// Returns the sequence number of the next command.
     pub(in crate::core) fn next_sequence(&self) -> u64 {
         self.next.sequence
     }
@@ -72,7 +73,7 @@ impl Mandate {
         authority
     }
 
-    /// Passes over numbers that an executor has seen.
+    /// Advances the sequence number past `highest`, which an executor has already seen.
     pub(in crate::core) fn pass_over(&mut self, highest: u64) {
         self.next.sequence = self.next.sequence.max(highest + 1);
     }

@@ -1,4 +1,4 @@
-//! The members as the node that decides knows them.
+//! The join state of each member, as tracked by the DC or coordinator.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,43 +6,46 @@ use model::{BootId, ExecutorId, Incarnation, Member, Monotonic, NodeId, WallTime
 
 use crate::core::interface::{Fault, Now};
 
-/// How long a member may take to answer a join before the others go on without its answer. Executors
-/// answer from memory, so this is many times what a healthy node needs.
+/// The time to wait for a join response before continuing without it. Executors respond from
+/// memory, so a healthy node needs only a fraction of this.
 const JOIN_PATIENCE_MS: u64 = 500;
 
-/// A silent member is asked again this often.
+/// The interval between join requests to an unresponsive member.
 const JOIN_AGAIN_MS: u64 = 2_000;
 
-/// An executor that refused for want of quorum is tried again after this long: its own node daemon is about
-/// to tell it.
+/// The retry delay after an executor refuses a command for lack of quorum. Its node daemon is about
+/// to notify it of the quorum.
 const HOLD_MS: u64 = 500;
 
-/// The attribute by which the scheduler knows that a node wants to leave. A lost node must not
-/// keep it: the scheduler takes whoever has it for safely gone.
+/// The attribute that marks a node as shutting down. A lost node must not keep it, because the
+/// scheduler would consider the node cleanly stopped.
 pub const SHUTDOWN: &str = "shutdown";
 
-/// A member that was asked to join.
+/// The state of a member that has been sent a join request.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct MemberState {
     boot: BootId,
     incarnation: Incarnation,
-    /// Since when it is in, as far as this node knows.
+    /// The time at which the member joined the membership, as seen by this node.
     since: WallTime,
-    /// Since when an answer to `Join` is waited for.
+    /// The time at which the pending `Join` request was sent.
     asked: Option<Monotonic>,
-    /// Its history is known.
+    /// `true` if the member's operation history has been received.
     joined: bool,
-    /// It did not answer in time.
+    /// `true` if the join request has timed out.
     silent: bool,
-    /// The reason why it has missed its deadline, too.
+    /// The cause of the member's unresponsiveness, set once it has also missed its final deadline.
     fault: Option<Fault>,
-    /// The highest report recorded, and from which executor: each one counts from the beginning.
+    /// The last executor that reported, and its highest report number. Each executor numbers its
+    /// reports from the start.
     heard: (Option<ExecutorId>, u64),
-    /// Its executor was restarted, and no plan has found out since what runs there.
+    /// `true` if the member's executor has restarted and its resources have not been probed since.
     has_new_executor: bool,
-    /// Its executor refuses for want of quorum: nothing is sent before that.
+    /// The time until which commands are held back because the executor refused one for lack of
+    /// quorum.
     held_until: Option<Monotonic>,
-    /// The log says it left; only its going is waited for.
+    /// `true` if the replicated log records the member's shutdown, so that it only has to leave the
+    /// membership.
     dismissed: bool,
 }
 
@@ -55,12 +58,13 @@ impl MemberState {
         self.since
     }
 
-    /// Tells whether its history is known; also of one that has become silent since.
+    /// Returns `true` if the member's history has been received, even if the member no longer
+    /// responds.
     pub(in crate::core) fn has_joined(&self) -> bool {
         self.joined
     }
 
-    /// Tells whether it did not answer in time.
+    /// Returns `true` if the join request has timed out.
     pub(in crate::core) fn is_silent(&self) -> bool {
         self.silent
     }
@@ -69,55 +73,58 @@ impl MemberState {
         self.fault
     }
 
-    /// Notes that it has missed its deadline. Returns `false` if that was known.
+    /// Records that the member has missed its final deadline. Returns `false` if that was already
+    /// recorded.
     pub(in crate::core) fn set_fault(&mut self, fault: Fault) -> bool {
         self.fault.replace(fault).is_none()
     }
 
-    /// Tells whether its history is known and it still answers.
+    /// Returns `true` if the member has joined and still responds.
     pub(in crate::core) fn answers(&self) -> bool {
         self.joined && !self.silent
     }
 
-    /// Tells whether commands for it must wait.
+    /// Returns `true` if commands for the member must be held back.
     pub(in crate::core) fn is_joining(&self) -> bool {
         (!self.joined && !self.silent) || self.held_until.is_some()
     }
 
-    /// Tells whether it was let go.
+    /// Returns `true` if the member has been allowed to leave.
     pub(in crate::core) fn is_dismissed(&self) -> bool {
         self.dismissed
     }
 
-    /// Lets it go; false if that was done before.
+    /// Allows the member to leave. Returns `false` if it was already allowed to.
     pub(in crate::core) fn dismiss(&mut self) -> bool {
         !std::mem::replace(&mut self.dismissed, true)
     }
 
-    /// Notes that it was asked for its history (again).
+    /// Records that a join request was sent to the member.
     pub(in crate::core) fn ask(&mut self, now: Monotonic) {
         self.asked = Some(now);
     }
 
-    /// Has nothing sent to it for a while.
+    /// Holds back commands for the member for `HOLD_MS`.
     pub(in crate::core) fn hold(&mut self, now: Monotonic) {
         self.held_until = Some(now + HOLD_MS);
     }
 
-    /// Gives up waiting for its answer; false if that was done before.
+    /// Marks the member as unresponsive. Returns `false` if it already was.
     pub(in crate::core) fn give_up(&mut self, now: Monotonic) -> bool {
         self.asked = Some(now);
         !std::mem::replace(&mut self.silent, true)
     }
 
-    /// Gives up on it because its executor obeys somebody else; false if it was silent before.
+    /// Marks the member as unresponsive because its executor follows another controller. Returns
+    /// `false` if it already was unresponsive.
     pub(in crate::core) fn shut_out(&mut self, now: Monotonic) -> bool {
         let first = self.give_up(now);
         self.joined &= !first;
         first
     }
 
-    /// Takes the answer of its executor; returns whether it was waited for, and not only asked again.
+    /// Records a join response. Returns `true` if the member had not joined yet or was
+    /// unresponsive.
     pub(in crate::core) fn answered(&mut self, executor: ExecutorId) -> bool {
         let first = !self.answers();
         if self.heard.0 != Some(executor) {
@@ -129,21 +136,21 @@ impl MemberState {
         first
     }
 
-    /// Takes the number of a report; false if it was told before.
+    /// Records a report number. Returns `false` if the report is a duplicate.
     pub(in crate::core) fn hear(&mut self, report: u64) -> bool {
         let is_new = report > self.heard.1;
         self.heard.1 = self.heard.1.max(report);
         is_new
     }
 
-    /// Returns until when an answer is waited for.
+    /// Returns the time at which the pending join request times out.
     fn patience_ends(&self) -> Option<Monotonic> {
         let patience = if self.silent { JOIN_AGAIN_MS } else { JOIN_PATIENCE_MS };
         self.asked.map(|asked| asked + patience)
     }
 }
 
-/// The members that were asked to join, and the nodes that want to leave.
+/// The members that have been sent a join request, and the nodes that are shutting down.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Members {
     asked: BTreeMap<NodeId, MemberState>,
@@ -151,7 +158,8 @@ pub(in crate::core) struct Members {
 }
 
 impl Members {
-    /// Notes that a member was asked for its history; returns since when it is in.
+    /// Records that a join request was sent to a member. Returns the time at which it joined the
+    /// membership.
     pub(in crate::core) fn invite(&mut self, now: Now, member: &Member) -> WallTime {
         let before = self.asked.get(&member.id).filter(|state| state.boot == member.boot);
         let since = before.map_or(now.wall, |state| state.since);
@@ -172,13 +180,13 @@ impl Members {
         since
     }
 
-    /// A node is not here any more.
+    /// Removes a node that has left the membership.
     pub(in crate::core) fn remove(&mut self, node: NodeId) {
         self.asked.remove(&node);
         self.leaving.remove(&node);
     }
 
-    /// Forgets all members, and takes who is leaving.
+    /// Clears all members and replaces the set of nodes that are shutting down.
     pub(in crate::core) fn begin_anew(&mut self, leaving: BTreeSet<NodeId>) {
         *self = Self { asked: BTreeMap::new(), leaving };
     }
@@ -195,23 +203,26 @@ impl Members {
         self.asked.iter().map(|(node, state)| (*node, state))
     }
 
-    /// Tells whether a member was asked in this incarnation of its node daemon.
+    /// Returns `true` if the current incarnation of the member's node daemon has been sent a join
+    /// request.
     pub(in crate::core) fn knows(&self, member: &Member) -> bool {
         self.get(member.id).is_some_and(|state| state.incarnation == member.incarnation)
     }
 
-    /// Tells whether a member was asked in this boot, but in an earlier incarnation of its node daemon.
+    /// Returns `true` if the member's node daemon has restarted, without a reboot, since it was
+    /// sent a join request.
     pub(in crate::core) fn has_restarted(&self, member: &Member) -> bool {
         let before = self.get(member.id).filter(|state| state.boot == member.boot);
         before.is_some_and(|state| state.incarnation != member.incarnation)
     }
 
-    /// Tells whether a node's history is known and it still answers.
+    /// Returns `true` if a node has joined and still responds.
     pub(in crate::core) fn answers(&self, node: NodeId) -> bool {
         self.get(node).is_some_and(MemberState::answers)
     }
 
-    /// Returns the members that answer with a restarted executor whose resources are not probed yet.
+    /// Returns the responsive members whose executor has restarted and whose resources have not
+    /// been probed since.
     pub(in crate::core) fn with_new_executor(&self) -> Vec<NodeId> {
         let found = self.all().filter(|(_, member)| member.has_new_executor && member.answers());
         found.map(|(node, _)| node).collect()
@@ -226,18 +237,18 @@ impl Members {
         }
     }
 
-    /// Tells whether every member has answered, or has had its time to.
+    /// Returns `true` if every member has responded or timed out.
     pub(in crate::core) fn all_answered(&self) -> bool {
         self.asked.values().all(|state| state.joined || state.silent)
     }
 
-    /// Returns the members whose time to answer is over.
+    /// Returns the members whose join request has timed out.
     pub(in crate::core) fn late(&self, now: Monotonic) -> Vec<NodeId> {
         let is_late = |state: &MemberState| state.patience_ends().is_some_and(|at| now >= at);
         self.all().filter(|(_, state)| is_late(state)).map(|(node, _)| node).collect()
     }
 
-    /// Returns the members to which something may be sent again from now on.
+    /// Ends the holds that have expired, and returns the members that may receive commands again.
     pub(in crate::core) fn release_held(&mut self, now: Monotonic) -> Vec<NodeId> {
         let mut released = Vec::new();
         for (node, state) in &mut self.asked {
@@ -248,13 +259,13 @@ impl Members {
         released
     }
 
-    /// Returns when the next member is late, or released.
+    /// Returns the next time at which a join request times out or a hold expires.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
         let late = self.asked.values().filter_map(MemberState::patience_ends);
         late.chain(self.asked.values().filter_map(|state| state.held_until)).min()
     }
 
-    /// Returns the nodes that want to leave.
+    /// Returns the nodes that are shutting down.
     pub(in crate::core) fn leaving(&self) -> impl Iterator<Item = NodeId> {
         self.leaving.iter().copied()
     }
@@ -263,12 +274,12 @@ impl Members {
         self.leaving.contains(&node)
     }
 
-    /// Notes that a node wants to leave; false if it did before.
+    /// Records a node's shutdown request. Returns `false` if it was already recorded.
     pub(in crate::core) fn leave(&mut self, node: NodeId) -> bool {
         self.leaving.insert(node)
     }
 
-    /// Notes that a node stays; returns whether it wanted to leave.
+    /// Cancels a node's shutdown request. Returns `true` if there was one.
     pub(in crate::core) fn stay(&mut self, node: NodeId) -> bool {
         if let Some(state) = self.asked.get_mut(&node) {
             state.dismissed = false;

@@ -1,4 +1,4 @@
-//! What the controller keeps, each part in a type that owns its fields. No file here imports the
+//! The parts of the controller's state. Each type owns its fields, and none depends on the
 //! controller.
 
 mod configuration;

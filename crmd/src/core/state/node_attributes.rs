@@ -1,4 +1,4 @@
-//! The transient attributes of all nodes, as the controller was told them.
+//! The controller's copy of the transient attributes of all nodes.
 
 use std::collections::BTreeMap;
 
@@ -6,14 +6,15 @@ use model::NodeId;
 
 use crate::core::attributes::Changed;
 
-/// The values by node and name, each with the set it stands in.
+/// The transient attributes by node and name. Each entry holds the id of the attribute set and the
+/// value.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct NodeAttributes(
     BTreeMap<NodeId, BTreeMap<String, (Option<String>, String)>>,
 );
 
 impl NodeAttributes {
-    /// Takes a value; false if nothing changed.
+    /// Sets or removes an attribute. Returns `true` if its value has changed.
     pub(in crate::core) fn note(&mut self, changed: Changed) -> bool {
         let Changed { node, set, name, value } = changed;
         let of_node = self.0.entry(node).or_default();
@@ -26,7 +27,6 @@ impl NodeAttributes {
         }
     }
 
-    /// Returns the value of an attribute.
     pub(in crate::core) fn get(&self, node: NodeId, name: &str) -> Option<&str> {
         self.0.get(&node)?.get(name).map(|(_, value)| value.as_str())
     }
@@ -41,7 +41,6 @@ impl NodeAttributes {
         self.0.keys().copied()
     }
 
-    /// Returns all attributes.
     pub(in crate::core) fn all(&self) -> impl Iterator<Item = Changed> {
         self.0.iter().flat_map(|(node, values)| {
             values.iter().map(|(name, (set, value))| Changed {

@@ -1,7 +1,7 @@
-//! The operations that the status section shows as pending.
+//! An index of the pending operations in the status section.
 //!
-//! Every `pcs status` asks for them. To look through the histories of 1,000 resources takes milliseconds, so only the
-//! history that a change touches is read again.
+//! Every `pcs status` needs them. Scanning the histories of 1,000 resources takes milliseconds, so
+//! only the history that a change affects is read again.
 
 use std::collections::BTreeMap;
 
@@ -10,12 +10,12 @@ use model::{ExecStatus, NodeId, NodeName, ResourceId, WallTime};
 
 use crate::core::status::{self, StatusChange};
 
-/// An operation that the section shows as pending.
+/// An operation that the status section shows as pending.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::core) struct PendingOperation {
     pub(in crate::core) resource: ResourceId,
     pub(in crate::core) node: NodeName,
-    /// `start` …
+    /// The name of the action, such as `start`.
     pub(in crate::core) action: String,
     pub(in crate::core) since: WallTime,
 }
@@ -25,7 +25,7 @@ pub(in crate::core) struct PendingOperation {
 pub(super) struct PendingOperations(BTreeMap<(NodeId, ResourceId), Vec<PendingOperation>>);
 
 impl PendingOperations {
-    /// Reads a whole section.
+    /// Builds the index from a whole status section.
     pub(super) fn of(section: &Element) -> Self {
         let mut all = Self::default();
         for state in section.children_named("node_state") {
@@ -38,7 +38,7 @@ impl PendingOperations {
         self.0.values().flatten()
     }
 
-    /// Reads what a change has touched in the section that it was applied to.
+    /// Updates the index after `change` has been applied to `section`.
     pub(super) fn follow(&mut self, section: &Element, change: &StatusChange) {
         match change {
             StatusChange::Replace { .. } => *self = Self::of(section),

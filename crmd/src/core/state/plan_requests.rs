@@ -1,4 +1,4 @@
-//! Which plan is wanted or asked for, and how the last one came out.
+//! Tracks requests to the scheduler and the outcome of the last plan.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,75 +10,76 @@ use crate::core::graph::TransitionGraph;
 use crate::core::in_flight::{OperationKey, planned_operations};
 use crate::core::interface::Now;
 
-/// Answers that changes have overtaken are thrown away for at most this long; then one is carried
-/// out all the same, as if it had come before the change, so that steady changes cannot keep
-/// anything from ever being done.
+/// The maximum time for which stale plans are discarded. After that, a stale plan is executed as if
+/// it had arrived before the change, so that constant changes cannot block all progress.
 const OVERTAKEN_MS: u64 = 1_000;
 
-/// The scheduler's time limit lies with its shell; this catches an answer that never comes.
+/// The timeout for a scheduler response that never arrives. The I/O layer enforces the scheduler's
+/// actual time limit.
 const ANSWER_MS: u64 = 120_000;
 
-/// The scheduler may have failed for want of memory or time, not for its input: it is asked again
-/// after this long, then after twice as long, and so on up to the recheck interval.
+/// The initial retry delay after a scheduler failure, which may be due to a lack of memory or time.
+/// The delay doubles up to the recheck interval.
 const ASK_AGAIN_MS: u64 = 15_000;
 
-/// Reasons kept for the journal; the rest is counted by the last of them.
+/// The maximum number of reasons that are logged for one plan.
 const REASONS_MAX: usize = 8;
 
-/// How soon a plan is needed.
+/// The urgency of a request for a new plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::core) enum Urgency {
-    /// At once: a recovery must not wait, and the older plan must not be carried out any more.
+    /// Plan immediately and stop executing the current plan. Used for recovery.
     Now,
-    /// When what comes with it has been gathered.
+    /// Plan after a short delay that collects related changes.
     Soon,
-    /// After a pause, unless something else makes one necessary; the current plan goes on until then.
+    /// Plan after a longer delay, unless another change requires a plan sooner. The current plan
+    /// continues until then.
     Later,
 }
 
-/// The making of plans.
+/// The state of the controller's requests to the scheduler.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Planning {
     request: Request,
-    /// How many plans were asked for.
+    /// The number of plans requested.
     plans: u64,
-    /// How many were begun to be carried out.
+    /// The number of transitions started.
     transitions: u64,
-    /// Why the scheduler gave no plan when it was last asked.
+    /// The error of the last scheduler run, if it failed.
     failure: Option<String>,
-    /// How often it has failed in a row.
+    /// The number of consecutive scheduler failures.
     failures: u32,
-    /// What the last plan could not do, because it waits for itself.
+    /// The actions of the last plan that could not run because of a dependency cycle.
     circle: Vec<String>,
-    /// When to plan although nothing happens.
+    /// The time of the next periodic recheck.
     recheck_at: Option<Monotonic>,
-    /// The cluster has been planned for: since this node took over, or before that, as members had
-    /// resources then.
+    /// `true` if this node has executed a plan since it took over, or if members already had
+    /// resources at that time.
     has_begun: bool,
 }
 
-/// Where the next plan stands.
+/// The state of the request for the next plan.
 #[derive(Clone, Debug, Default)]
 enum Request {
-    /// Nothing is wanted.
+    /// No plan is needed.
     #[default]
     Idle,
-    /// A plan is wanted.
+    /// A plan is needed but has not been requested yet.
     Wanted(Wanted),
-    /// The scheduler was asked.
+    /// The scheduler is computing a plan.
     Asked(Asked),
 }
 
 #[derive(Clone, Debug)]
 struct Wanted {
-    /// When the scheduler is asked.
+    /// The time at which to send the request to the scheduler.
     due: Monotonic,
-    /// When the first of these changes came.
+    /// The time of the first change that requires this plan.
     first: Monotonic,
     reasons: Vec<String>,
 }
 
-/// A question to the scheduler.
+/// A pending request to the scheduler.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct Asked {
     plan: u64,
@@ -87,16 +88,18 @@ pub(in crate::core) struct Asked {
     at: Monotonic,
     first: Monotonic,
     pub(in crate::core) reasons: Vec<String>,
-    /// What came meanwhile.
+    /// The changes that occurred after the request was sent.
     pub(in crate::core) overtaken: Vec<String>,
-    /// Some of that is such that the answer must not be carried out.
+    /// `true` if one of the later changes forbids executing the resulting plan.
     void: bool,
-    /// Results that came meanwhile: whether they were as wanted.
+    /// The operation results that arrived after the request was sent, with `true` for an expected
+    /// result.
     pub(in crate::core) early_results: BTreeMap<OperationKey, bool>,
 }
 
 impl Asked {
-    /// Notes the results that no action of the answer waits for: it was made before they were known.
+    /// Marks the plan as stale if operations that it does not contain ended while it was being
+    /// computed.
     pub(in crate::core) fn note_unforeseen(&mut self, graph: &TransitionGraph) {
         if self.early_results.is_empty() {
             return;
@@ -112,7 +115,7 @@ impl Asked {
         }
     }
 
-    /// Tells whether the answer is not to be carried out.
+    /// Returns `true` if the resulting plan must be discarded.
     pub(in crate::core) fn is_void(&self, now: Monotonic) -> bool {
         let patient = now.since(self.first) < OVERTAKEN_MS;
         self.void || (!self.overtaken.is_empty() && patient)
@@ -120,19 +123,20 @@ impl Asked {
 }
 
 impl Planning {
-    /// Forgets what was wanted; the numbers go on.
+    /// Resets all state except the plan and transition counters.
     pub(in crate::core) fn stop(&mut self) {
         *self = Self { plans: self.plans, transitions: self.transitions, ..Self::default() };
     }
 
-    /// Voids the answer that the scheduler is working on, however long changes have been delaying plans.
+    /// Discards the plan that the scheduler is computing, however long changes have been delaying
+    /// plans.
     pub(in crate::core) fn discard_answer(&mut self) {
         if let Request::Asked(asked) = &mut self.request {
             asked.void = true;
         }
     }
 
-    /// Notes that a plan is needed for a reason, at the latest when it is due.
+    /// Records that a plan is needed for `reason`, no later than `due`.
     pub(in crate::core) fn want(
         &mut self,
         now: Now,
@@ -156,35 +160,36 @@ impl Planning {
         }
     }
 
-    /// Wants again what a void answer was for, with what came meanwhile.
+    /// Schedules a new plan in place of a discarded one, keeping the old reasons and adding the
+    /// later changes.
     pub(in crate::core) fn want_again(&mut self, due: Monotonic, asked: Asked) {
         let (first, mut reasons) = (asked.first, asked.reasons);
         asked.overtaken.into_iter().for_each(|reason| add(&mut reasons, reason));
         self.request = Request::Wanted(Wanted { due, first, reasons });
     }
 
-    /// Tells whether nothing is wanted.
+    /// Returns `true` if no plan is needed or being computed.
     pub(in crate::core) fn is_idle(&self) -> bool {
         matches!(self.request, Request::Idle)
     }
 
-    /// Tells whether a plan is wanted and not asked for yet.
+    /// Returns `true` if a plan is needed but has not been requested yet.
     pub(in crate::core) fn is_wanted(&self) -> bool {
         matches!(self.request, Request::Wanted(_))
     }
 
-    /// Tells whether the scheduler is at work.
+    /// Returns `true` if the scheduler is computing a plan.
     pub(in crate::core) fn is_asking(&self) -> bool {
         matches!(self.request, Request::Asked(_))
     }
 
-    /// Returns the first reason of a plan that is due.
+    /// If a plan is due, returns the first reason for it.
     pub(in crate::core) fn due(&self, now: Monotonic) -> Option<String> {
         let Request::Wanted(wanted) = &self.request else { return None };
         (wanted.due <= now).then(|| wanted.reasons.first().cloned().unwrap_or_default())
     }
 
-    /// Notes that the scheduler is asked for the plan that is wanted; returns the plan's number.
+    /// Records that the needed plan is being requested from the scheduler, and returns its number.
     pub(in crate::core) fn ask(&mut self, now: Now, document: Arc<Element>) -> Option<u64> {
         let Request::Wanted(wanted) = &mut self.request else { return None };
         let (first, reasons) = (wanted.first, std::mem::take(&mut wanted.reasons));
@@ -203,13 +208,13 @@ impl Planning {
         Some(self.plans)
     }
 
-    /// Returns the number of a plan whose answer does not come any more.
+    /// Returns the number of the requested plan if the request has timed out.
     pub(in crate::core) fn unanswered(&self, now: Monotonic) -> Option<u64> {
         let Request::Asked(asked) = &self.request else { return None };
         (now >= asked.at + ANSWER_MS).then_some(asked.plan)
     }
 
-    /// Takes the open question with this number, leaving nothing wanted.
+    /// Removes and returns the pending request if it has the number `plan`.
     pub(in crate::core) fn take_asked(&mut self, plan: u64) -> Option<Asked> {
         match std::mem::take(&mut self.request) {
             Request::Asked(asked) if asked.plan == plan => Some(asked),
@@ -220,10 +225,11 @@ impl Planning {
         }
     }
 
-    /// Notes a result that came while the scheduler is at work.
+    /// Records an operation result that arrived while the scheduler is computing a plan.
     ///
-    /// A result that follows a change voids the answer. The change would have aborted that plan, so the result
-    /// must not release its actions. This cannot go on for ever, because no new operation begins meanwhile.
+    /// If the result follows a change, the plan is discarded. The change would have aborted the
+    /// plan, so the result must not unblock its actions. This cannot repeat forever, because no new
+    /// operation starts in the meantime.
     pub(in crate::core) fn note_result(&mut self, key: &OperationKey, as_wanted: bool) {
         if let Request::Asked(asked) = &mut self.request {
             asked.void |= !asked.overtaken.is_empty();
@@ -231,12 +237,13 @@ impl Planning {
         }
     }
 
-    /// The scheduler gave a plan.
+    /// Clears the failure state after a successful scheduler run.
     pub(in crate::core) fn succeeded(&mut self) {
         (self.failure, self.failures) = (None, 0);
     }
 
-    /// The scheduler gave no plan: it is asked again after a pause, which the recheck interval limits.
+    /// Records a scheduler failure and schedules a retry. The delay is at most the recheck
+    /// interval.
     pub(in crate::core) fn failed(
         &mut self,
         now: Monotonic,
@@ -249,22 +256,22 @@ impl Planning {
         self.recheck_at = Some(now + recheck_ms.map_or(pause, |recheck| recheck.min(pause)));
     }
 
-    /// Returns why the scheduler gave no plan when it was last asked.
+    /// Returns the error of the last scheduler run, if it failed.
     pub(in crate::core) fn failure(&self) -> Option<&str> {
         self.failure.as_deref()
     }
 
-    /// Notes which actions of a plan that is over wait for each other.
+    /// Records the actions of a finished plan that form a dependency cycle.
     pub(in crate::core) fn note_circle(&mut self, actions: Vec<String>) {
         self.circle = actions;
     }
 
-    /// Returns the actions of the last plan that wait for each other.
+    /// Returns the actions of the last plan that form a dependency cycle.
     pub(in crate::core) fn circle(&self) -> &[String] {
         &self.circle
     }
 
-    /// Notes that a plan is carried out from now on; returns the number of its transition.
+    /// Records the start of a transition and returns its number.
     pub(in crate::core) fn begin_transition(&mut self) -> u64 {
         self.has_begun = true;
         self.transitions += 1;
@@ -276,28 +283,30 @@ impl Planning {
         self.transitions
     }
 
-    /// Notes whether members had resources before this node took over.
+    /// Records whether members had resources before this node took over.
     pub(in crate::core) fn note_resources(&mut self, had_resources: bool) {
         self.has_begun = had_resources;
     }
 
-    /// Tells whether the cluster has been planned for, by this node or before.
+    /// Returns `true` if this node or an earlier DC has executed a plan.
     pub(in crate::core) fn has_begun(&self) -> bool {
         self.has_begun
     }
 
-    /// Notes when to plan although nothing happens.
+    /// Sets the time of the next periodic recheck.
     pub(in crate::core) fn recheck(&mut self, at: Option<Monotonic>) {
         self.recheck_at = at;
     }
 
-    /// Tells, once, that it is time to plan although nothing happened.
+    /// Returns `true` if the periodic recheck is due, and clears its timer.
     pub(in crate::core) fn must_recheck(&mut self, now: Monotonic) -> bool {
         self.recheck_at.take_if(|at| now >= *at).is_some()
     }
 
-    /// Returns when to look again. `not_before` says how long a plan that is wanted has to wait; none =
-    /// other deadlines say when to look again.
+    /// Returns the next time at which a plan, timeout or recheck is due.
+    ///
+    /// `not_before` returns the earliest time for a needed plan, or `None` if other deadlines
+    /// determine that time.
     pub(in crate::core) fn deadline(
         &self,
         not_before: impl FnOnce() -> Option<Monotonic>,

@@ -8,14 +8,14 @@ use model::NodeId;
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Quarantines(BTreeMap<NodeId, Stage>);
 
-/// The stage of one node.
+/// The quarantine stage of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::core) enum Stage {
     /// The node's executor is stopping everything that it knows to be active.
     Stopping,
     /// Nothing is known to be active. `unknown` holds the resources that the latest plan probes there.
     Probing { unknown: Option<BTreeSet<String>> },
-    /// All resources are stopped, and the log is recording the node as active.
+    /// All resources are stopped, and the node is being recorded as active in the replicated log.
     Released,
 }
 

@@ -1,4 +1,4 @@
-//! Node records: what the log has, what it was given, and the boots that are known.
+//! The committed and proposed node records, and the known boots of each node.
 
 use std::collections::BTreeMap;
 
@@ -7,21 +7,22 @@ use model::{BootId, Monotonic, NodeId, View};
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::interface::RETRY_MS;
 
-/// Boots of a node that are remembered.
+/// The maximum number of boots remembered per node.
 const BOOTS_MAX: usize = 16;
 
-/// The node records, and the boots of nodes.
+/// The node records and the known boots of each node.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Records {
     committed: BTreeMap<NodeId, NodeRecord>,
-    /// Given to the log and not seen committed, with the time they were given.
+    /// The records proposed to the replicated log but not yet committed, with the time of the
+    /// proposal.
     proposed: BTreeMap<NodeId, (NodeRecord, Monotonic)>,
-    /// The boots that each node was a member in or has a record of, the latest one last.
+    /// The boots of each node that appeared in a membership view or a record, oldest first.
     boots: BTreeMap<NodeId, Vec<BootId>>,
 }
 
 impl Records {
-    /// Takes the records that are committed now; returns those from before.
+    /// Replaces the committed records and returns the previous ones.
     pub(in crate::core) fn replace(
         &mut self,
         committed: BTreeMap<NodeId, NodeRecord>,
@@ -33,7 +34,8 @@ impl Records {
         old
     }
 
-    /// Takes the boots of members and of records. A record may be written after its boot has ended.
+    /// Remembers the boots of all members and committed records. A record may be written after its
+    /// boot has ended.
     pub(in crate::core) fn note_boots(&mut self, view: &View) {
         for record in self.committed.values() {
             let known = self.boots.entry(record.node).or_default();
@@ -50,7 +52,7 @@ impl Records {
         }
     }
 
-    /// Returns the latest boot of a node that is known.
+    /// Returns the latest known boot of a node.
     pub(in crate::core) fn latest_boot(&self, node: NodeId) -> Option<BootId> {
         self.boots.get(&node)?.last().copied()
     }
@@ -65,12 +67,13 @@ impl Records {
         self.committed.values()
     }
 
-    /// Returns the record of a node that was given to the log and is not committed.
+    /// Returns a node's record that is proposed but not yet committed.
     pub(in crate::core) fn proposed(&self, node: NodeId) -> Option<&NodeRecord> {
         self.proposed.get(&node).map(|(record, _)| record)
     }
 
-    /// Notes a record that is to be given to the log; false if it stands there or is on its way.
+    /// Marks a record as proposed. Returns `false` if it equals the node's latest proposed or
+    /// committed record.
     pub(in crate::core) fn propose(&mut self, now: Monotonic, record: &NodeRecord) -> bool {
         let latest = self.proposed(record.node).or_else(|| self.get(record.node));
         let is_new = latest != Some(record);
@@ -80,12 +83,12 @@ impl Records {
         is_new
     }
 
-    /// Forgets what was given to the log: nothing of it will be committed.
+    /// Drops all proposed records. Call this when they can no longer be committed.
     pub(in crate::core) fn forget_proposed(&mut self) {
         self.proposed.clear();
     }
 
-    /// Returns the records that are to be given to the log again.
+    /// Returns the proposed records that are due for a retry, and restarts their timers.
     pub(in crate::core) fn take_due(&mut self, now: Monotonic) -> Vec<NodeRecord> {
         let due = self.proposed.values_mut().filter(|(_, at)| now >= *at + RETRY_MS);
         due.map(|(record, at)| {
@@ -95,19 +98,19 @@ impl Records {
         .collect()
     }
 
-    /// Returns when a record is to be given to the log again.
+    /// Returns the time of the next retry of a proposal.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
         self.proposed.values().map(|(_, at)| *at + RETRY_MS).min()
     }
 
-    /// Tells whether start-class commands may go to a node in this boot: its record says so, and the
-    /// log is about to take no other one.
+    /// Returns `true` if resources may be started on a node in this boot. This requires a committed
+    /// `Active` record and no pending proposal for the node.
     pub(in crate::core) fn may_start(&self, node: NodeId, boot: BootId) -> bool {
         let is_active = |r: &NodeRecord| r.state == RecordState::Active && r.boot == boot;
         self.get(node).is_some_and(is_active) && self.proposed(node).is_none()
     }
 
-    /// Tells whether a record that a node runs nothing was given to the log and is not committed.
+    /// Returns `true` if a `Clean` record is proposed but not yet committed.
     pub(in crate::core) fn clean_on_its_way(&self) -> bool {
         self.proposed.values().any(|(record, _)| record.state == RecordState::Clean)
     }

@@ -1,22 +1,24 @@
-//! The progress of a reunion of an unfenced pair.
+//! The progress of rejoining the nodes of a two-node cluster that were separated without fencing.
 
 use std::collections::BTreeMap;
 
 use model::{NodeId, ResourceId};
 
-/// The phase in which the DC is with a node that has come back without having been fenced.
+/// The DC's progress in rejoining a node that has returned without having been fenced.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) enum Reunion {
     /// No node has come back.
     #[default]
     None,
-    /// The DC waits for the node's history. `served` is `true` if the node has gone on alone meanwhile.
+    /// The DC waits for the node's history. `served` is `true` if the node ran the cluster on its
+    /// own in the meantime.
     Joining { node: NodeId, served: bool },
-    /// Executors stop their second copies.
+    /// The executors are stopping the duplicate copies of resources.
     Stopping {
-        /// For each node that still stops, the sequence number of the join that it answers afterwards.
+        /// For each node that is still stopping resources, the sequence number of the join request
+        /// that it responds to afterwards.
         joins: BTreeMap<NodeId, u64>,
-        /// The copies that each node stops.
+        /// The resources to stop on each node.
         stops: BTreeMap<NodeId, Vec<ResourceId>>,
         /// The IP addresses that both nodes may have used.
         addresses: Vec<String>,

@@ -1,4 +1,4 @@
-//! This node's copy of the status section, and its place in the changes that the DC tells.
+//! This node's copy of the status section and its position in the DC's sequence of updates.
 
 use std::sync::Arc;
 
@@ -9,12 +9,12 @@ use super::pending_operations::{PendingOperation, PendingOperations};
 use crate::core::interface::{Now, RETRY_MS};
 use crate::core::status::{self, StatusChange, StatusUpdate};
 
-/// The status section with the number of its last change.
+/// The status section and the sequence number of its last change.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct StatusSection {
     element: Arc<Element>,
     sequence: u64,
-    /// Since when the whole section is asked for.
+    /// The time of the pending request for a full snapshot.
     wanted: Option<Monotonic>,
     pending: PendingOperations,
 }
@@ -36,7 +36,7 @@ impl StatusSection {
         &self.element
     }
 
-    /// Returns the operations that the section shows as pending, with the time when they were asked for.
+    /// Returns the pending operations, each with the time at which it was requested.
     pub(in crate::core) fn pending(&self) -> impl Iterator<Item = &PendingOperation> {
         self.pending.iter()
     }
@@ -46,7 +46,7 @@ impl StatusSection {
         self.pending.follow(&self.element, change);
     }
 
-    /// Returns a node's part of the section.
+    /// Returns the `<node_state>` element of a node.
     pub(in crate::core) fn state_of(&self, node: NodeId) -> Option<&Element> {
         status::state_of(&self.element, node)
     }
@@ -57,14 +57,14 @@ impl StatusSection {
         StatusUpdate { sequence: self.sequence, change }
     }
 
-    /// Applies a change of this node's; returns what the other members must be told.
+    /// Applies a local change and returns the update to send to the other members.
     pub(in crate::core) fn change(&mut self, change: StatusChange) -> StatusUpdate {
         self.apply(&change);
         self.sequence += 1;
         StatusUpdate { sequence: self.sequence, change }
     }
 
-    /// Changes the section in several steps; returns what the other members must be told.
+    /// Modifies the section with `change` and returns a snapshot to send to the other members.
     pub(in crate::core) fn rewrite(&mut self, change: impl FnOnce(&mut Element)) -> StatusUpdate {
         change(Arc::make_mut(&mut self.element));
         self.pending = PendingOperations::of(&self.element);
@@ -72,15 +72,17 @@ impl StatusSection {
         self.snapshot()
     }
 
-    /// Begins numbers that no other section has: else a member that missed the first word of a new
-    /// DC, or has decided by itself meanwhile, could take a change for the next one of its own.
+    /// Starts a unique range of sequence numbers.
+    ///
+    /// Otherwise, a member that missed a new DC's first update, or was itself in charge in the
+    /// meantime, could mistake an update for the next one in its own sequence.
     pub(in crate::core) fn begin_sequence(&mut self, now: Now, me: NodeId) {
         let time = u64::try_from(now.wall.0).unwrap_or(0);
         self.sequence = (time << 22) | (u64::from(me.0 & 0xff) << 14);
     }
 
-    /// Takes a change that the DC tells; returns whether the whole section must be asked for, because
-    /// one was missed.
+    /// Applies an update from the DC. Returns `true` if an update was missed and a snapshot must be
+    /// requested.
     pub(in crate::core) fn follow(&mut self, now: Monotonic, update: &StatusUpdate) -> bool {
         let whole = matches!(update.change, StatusChange::Replace { .. });
         if whole || update.sequence == self.sequence + 1 {
@@ -96,8 +98,8 @@ impl StatusSection {
         is_first
     }
 
-    /// Tells whether the whole section must be asked for again: the question, or its answer, may have
-    /// been lost.
+    /// Returns `true` and restarts the timer if the snapshot request must be repeated. The request
+    /// or its response may have been lost.
     pub(in crate::core) fn must_ask_again(&mut self, now: Monotonic) -> bool {
         let is_due = self.wanted.is_some_and(|since| now.since(since) >= RETRY_MS);
         if is_due {
@@ -106,7 +108,7 @@ impl StatusSection {
         is_due
     }
 
-    /// The whole section is not wanted any more: this node decides what it says.
+    /// Cancels the snapshot request, because this node now owns the status section.
     pub(in crate::core) fn ask_no_more(&mut self) {
         self.wanted = None;
     }

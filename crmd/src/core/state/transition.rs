@@ -1,4 +1,4 @@
-//! A plan that is being carried out.
+//! A plan that is being executed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,25 +8,27 @@ use crate::core::graph::TransitionGraph;
 use crate::core::in_flight::{OperationKey, planned_operations};
 use crate::core::runner::Runner;
 
-/// A plan being carried out.
+/// A plan that is being executed.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct Transition {
     pub(in crate::core) plan: u64,
     pub(in crate::core) number: u64,
     pub(in crate::core) runner: Runner,
-    /// Results that came after the plan's input was taken: whether they were as wanted.
+    /// The operation results that arrived after the scheduler's input was captured, with `true` for
+    /// an expected result.
     pub(in crate::core) early_results: BTreeMap<OperationKey, bool>,
-    /// What it has executors do.
+    /// The operations that the plan sends to executors.
     pub(in crate::core) planned: BTreeSet<OperationKey>,
-    /// Why another plan is needed when this one is over.
+    /// The reason for making another plan after this one has finished.
     pub(in crate::core) follow_up: Option<String>,
-    /// Stops and demotions of earlier plans that this one does not contain. The scheduler takes their resources for
-    /// active, so it may have planned to start what depends on them.
+    /// The stops and demotions of earlier plans that this plan does not contain. The scheduler
+    /// considers their resources active, so it may have planned to start dependent resources.
     pub(in crate::core) unplanned_stops: Vec<OperationKey>,
 }
 
 impl Transition {
-    /// Begins a plan while the operations `in_flight` of earlier ones are under way.
+    /// Creates a transition. `in_flight` holds the operations of earlier plans that are still
+    /// running.
     pub(in crate::core) fn new<'a>(
         plan: u64,
         number: u64,
@@ -44,8 +46,9 @@ impl Transition {
         Self { plan, number, runner, early_results, planned, follow_up: None, unplanned_stops }
     }
 
-    /// Takes a result of an operation that was under way before this plan, and that an action
-    /// stands for which has not begun yet; false if there is none.
+    /// Stores the result of an operation from an earlier plan for the matching action of this plan,
+    /// which has not started yet. Returns `false` if there is no such action or the transition was
+    /// aborted.
     pub(in crate::core) fn take_result(&mut self, key: &OperationKey, as_wanted: bool) -> bool {
         let awaited = self.runner.aborted().is_none() && self.planned.contains(key);
         if awaited {

@@ -1,4 +1,4 @@
-//! What becomes of the status section, change by change.
+//! Tests of applying each kind of change to the status section.
 
 use model::{BootId, ExecutorId, NodeId, WallTime};
 

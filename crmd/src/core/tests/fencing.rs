@@ -1,4 +1,4 @@
-//! Stories of fencing: what is asked of the fencer, and what its answers allow.
+//! Tests of the controller's fencing requests and its handling of their results.
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "a story looks for the few effects it is about")]
 
@@ -68,7 +68,7 @@ fn a_node_that_was_switched_on_is_not_taken_for_one_that_is_off() {
     let (node, boot) = (NodeId(2), BootId(2));
     world.tell(Event::Unfenced { node, boot });
     assert_eq!(world.sent(), [""; 0], "it may run resources");
-    // the fencing has ended the other one, and goes on itself
+    // The fencing request cancels the unfencing and remains pending itself.
     let reason = "it is being fenced".to_owned();
     world.tell(Event::FencingFailed { node, boot, ends_boot: false, reason });
     let waiting = world.controller.waiting(world.clock());
@@ -135,7 +135,7 @@ fn a_node_that_is_back_in_the_same_boot_when_the_plan_comes_is_not_fenced() {
     assert_eq!(fence_requests(&world), []);
 }
 
-/// A world in which the fencing of node 2 is under way.
+/// Returns a cluster in which the fencing of node 2 is pending.
 fn fencing() -> World {
     let mut world = World::formed();
     world.see(&[1, 3], true);
@@ -165,7 +165,7 @@ fn a_node_whose_record_is_newer_than_the_view_is_fenced_and_not_taken_for_starte
     let (node, boot) = (NodeId(2), BootId(22));
     world.records.insert(node, NodeRecord::new(node, boot, RecordState::Active));
     world.tell(Event::NodeRecords(world.records.clone()));
-    // it answers from the boot that this node has yet to hear of
+    // Node 2 has rebooted, but this node has not seen the new boot yet.
     world.histories.remove(&node);
     world.lead(2);
     let actions = [cluster_event(1, "stonith", 2), operation(2, "start", 1, 0, &[1])];
@@ -179,7 +179,7 @@ fn a_node_whose_record_is_newer_than_the_view_is_fenced_and_not_taken_for_starte
 fn a_late_confirmation_proves_nothing_of_a_later_boot() {
     let mut world = fencing();
     assert_eq!(fence_requests(&world), [BootId(2)]);
-    // the device has done its work and its word is on the way; the node is back and may run things
+    // The confirmation is still in transit when the node rejoins and may run resources again.
     world.boots.insert(NodeId(2), BootId(22));
     world.see(&[1, 2, 3], true);
     world.pass(10);
@@ -188,12 +188,12 @@ fn a_late_confirmation_proves_nothing_of_a_later_boot() {
     world.tell(Event::Fenced { node, boot, proof: "the agent says so".into() });
     assert_eq!(world.records[&node].state, RecordState::Active);
     assert_eq!(world.records[&node].boot, BootId(22));
-    // lost again, it is not taken for one that is confirmed off
+    // If the node is lost again, the old confirmation must not mark it as fenced.
     world.see(&[1, 3], true);
     world.tell(Event::Fenced { node, boot, proof: "the agent says so again".into() });
     assert_eq!(world.records[&node].state, RecordState::Active);
     assert_ne!(world.node_state(2), ("down".into(), "down".into()));
-    // nor does anybody's word that a node is off count while it is here
+    // A manual confirmation is also ignored while the node is a member.
     world.see(&[1, 2, 3], true);
     world.tell(Event::Fenced { node, boot: None, proof: "a human says so".into() });
     assert_eq!(world.records[&node].state, RecordState::Active);
@@ -206,7 +206,7 @@ fn a_node_that_was_confirmed_off_by_mistake_serves_again_when_it_is_back() {
     let node = NodeId(2);
     world.tell(Event::Fenced { node, boot: None, proof: "a human says so".into() });
     assert_eq!(world.records[&node].state, RecordState::Fenced);
-    // it was alive, and its cable is plugged in again
+    // The node was running all along and is now reconnected.
     world.see(&[1, 2, 3], true);
     world.pass(10);
     assert_eq!(
@@ -231,7 +231,8 @@ fn a_node_that_goes_down_while_it_is_fenced_is_not_fenced_twice() {
     world.see(&[1, 3], true);
     world.pass(10);
     assert_eq!(fence_requests(&world), [BootId(2)], "the one under way will do");
-    // but one for a boot that is no more would prove nothing of this one
+    // A pending request for an earlier boot proves nothing about this boot, so a new request is
+    // needed.
     world.boots.insert(NodeId(2), BootId(22));
     world.see(&[1, 2, 3], true);
     world.graphs.push_back(fence);
@@ -284,7 +285,7 @@ fn a_silent_member_is_not_let_go_with_what_it_runs() {
     world.tell(Event::LeaveAsked { node: NodeId(3) });
     world.pass(600);
     assert!(world.attribute(3, "shutdown").is_some());
-    // its answer may come while the scheduler still thinks, and then the plan is carried out
+    // The node could respond while the scheduler is running, and the plan would then be executed.
     let leaves = |world: &World| planned(world).iter().any(|action| action.contains("shut down"));
     assert!(!leaves(&world), "{:?}", planned(&world));
     world.histories.insert(NodeId(3), history);
@@ -356,7 +357,7 @@ fn a_device_that_calls_a_member_off_is_doubted() {
     assert_eq!(waiting, [Waiting::StillHere { node: "ser2".into() }]);
 }
 
-/// Returns a cluster with fencing whose new DC has not heard the history of `ser3`.
+/// Returns a cluster with fencing whose new DC has not received the history of `ser3`.
 fn with_unknown_member(graph_of_new_dc: String) -> World {
     let mut world = World::formed();
     let config = with_nodes(crate::core::testing::CONFIG).replace("\"false\"", "\"true\"");

@@ -1,4 +1,4 @@
-//! Nodes that leave in order while resources stay active on them.
+//! Tests of nodes that shut down cleanly while resources remain active on them.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ fn leave(world: &mut World) {
     world.see(&[1, 2], true);
 }
 
-/// Returns a cluster whose maintenance has ended after ser3 left with this history.
+/// Returns a cluster whose maintenance mode has ended after `ser3` left with the given history.
 fn after_maintenance(resources: &str, fencing: bool, history: OpRecord) -> World {
     let mut world = World::new();
     configure(&mut world, resources, fencing, true);
@@ -124,7 +124,7 @@ fn no_instance_is_promoted_while_one_was_left_promoted() {
         r#"<clone id="all"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>
         </meta_attributes>{WEB}</clone>"#
     );
-    // a probe that fails shows no role
+    // A failed probe does not reveal the role.
     for (action, rc, promotes) in [("promote", 0, false), ("start", 0, true), ("monitor", 1, false)]
     {
         let mut world = after_maintenance(&clone, true, record("web", action, 0, rc, 1));
@@ -226,7 +226,7 @@ fn a_boot_that_follows_a_fencing_and_never_joins_is_not_fenced() {
 
 #[test]
 fn a_node_that_left_a_resource_running_and_returns_unresponsive_is_fenced() {
-    // the scheduler fences nobody while no resource is managed
+    // The scheduler does not fence unless at least one resource is managed.
     let resources = WEB.to_owned() + &WEB.replace("web", "mail");
     let mut world = after_maintenance(&resources, true, record("web", "start", 0, 0, 1));
     world.histories.remove(&NodeId(3));

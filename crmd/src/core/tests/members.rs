@@ -1,4 +1,4 @@
-//! Stories of members: who joins, is lost, leaves, takes over.
+//! Tests of nodes that join, are lost, shut down or take over as DC.
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "a story looks for the few effects it is about")]
 
@@ -163,7 +163,7 @@ fn a_node_leaves_only_after_the_log_says_that_it_runs_nothing() {
     world.records.insert(NodeId(2), clean);
     world.tell(Event::NodeRecords(world.records.clone()));
     assert!(may_leave(&world));
-    // what arrives late does not have the log say that something runs there again
+    // A late watchdog report must not mark the node as active again in the replicated log.
     let watchdog = Watchdog { life: Incarnation(1), watchdog_ms: 5_000, ends_after_ms: 8_000 };
     world.effects.clear();
     world.tell(Event::Guarded { node: NodeId(2), watchdog });
@@ -192,7 +192,7 @@ fn what_a_node_said_last_does_not_overtake_the_record_that_it_is_off() {
 #[test]
 fn the_last_watchdog_that_a_node_has_told_counts() {
     let mut world = World::formed();
-    // a host that was installed anew counts the incarnations of its node daemon anew
+    // A reinstalled host restarts the incarnation counter of its node daemon.
     for life in [9, 1] {
         let watchdog =
             Watchdog { life: Incarnation(life), watchdog_ms: 5_000, ends_after_ms: 8_000 };
@@ -263,7 +263,7 @@ fn a_node_that_is_added_or_removed_has_a_state_for_the_scheduler_while_the_confi
     world.tell(config(&named));
     assert!(!is_known(&world));
 
-    // once more the same number, whose record is still there
+    // The node id is added again while its old record still exists.
     world.tell(list(&[1, 2, 3, 4]));
     assert_eq!(world.node_state(4), down());
 }
@@ -432,7 +432,7 @@ fn an_executor_that_obeys_somebody_else_gets_nothing_but_the_question_and_the_ot
     assert_eq!(world.sent(), ["start web on ser1"]);
     let silent = Waiting::Silent { node: "ser2".into() };
     assert!(world.controller.waiting(world.clock()).contains(&silent));
-    // when they obey this one again, they are taken in
+    // The node rejoins once its executor accepts this DC again.
     world.histories.insert(NodeId(2), history);
     world.pass(2_500);
     world.pass(10);
@@ -559,7 +559,7 @@ fn nothing_is_started_on_a_node_that_the_log_is_about_to_call_clean() {
     });
     let clean = on_its_way.expect("a record is proposed");
     assert_eq!(clean.state, RecordState::Clean);
-    // it changes its mind before the log has taken that
+    // The node cancels its shutdown before the record is committed.
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
     world.tell(Event::LeaveWithdrawn { node: NodeId(2) });
     world.pass(100);
@@ -571,7 +571,8 @@ fn nothing_is_started_on_a_node_that_the_log_is_about_to_call_clean() {
     assert_eq!(world.sent(), ["start web on ser2"]);
 }
 
-/// Node 3 stood still and comes back while it stops what runs on node 2 by now, or does not.
+/// Returns a cluster in which node 3 rejoins after a pause, with a resource that now runs on node 2.
+/// If `stopping` is `true`, node 3 is still stopping its copy.
 fn after_a_standstill(stopping: bool) -> World {
     let mut world = World::formed();
     let config = with_nodes(crate::core::testing::CONFIG);
@@ -600,7 +601,7 @@ fn a_copy_on_its_way_out_of_a_node_that_was_away_does_not_cost_the_one_that_serv
     assert_eq!(planned(&world), ["probe web on ser1"]);
     let entry = |world: &World| world.entry("web_last_0").and_then(|e| e.get("call-id")).is_some();
     assert!(entry(&world), "only the scheduler sees it so");
-    // the stop fails: the resource may be active there, and that is not kept from the scheduler
+    // The stop fails, so the resource may still be active and the scheduler must see that.
     world.report(3, record("web", "stop", 0, 1, 5));
     world.pass(600);
     let (_, document) = world.asked.last().unwrap();

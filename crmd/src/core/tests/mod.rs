@@ -1,4 +1,4 @@
-//! Stories of the controller: what it does when events come in a certain order.
+//! Tests of the controller's response to sequences of events.
 
 mod fencing;
 mod left_running;

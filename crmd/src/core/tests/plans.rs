@@ -1,4 +1,4 @@
-//! Stories of plans: made, carried out, broken off, failed; and of what results come to.
+//! Tests of making, executing and aborting plans, and of handling operation results.
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "a story looks for the few effects it is about")]
 
@@ -32,7 +32,7 @@ fn a_plan_becomes_commands_in_its_order_and_results_become_history() {
     let start = world.one();
     let entry = world.entry("web_last_0").unwrap();
     assert_eq!(entry.get("op-status"), Some("-1"));
-    // of a resource without parameters
+    // This is the digest of a resource without parameters.
     assert_eq!(entry.get("op-digest"), Some("f2317cad3d54cec5d7d7aa7d0bf35cf8"));
     world.ends(&start, 0);
     let entry = world.entry("web_last_0").unwrap();
@@ -84,7 +84,7 @@ fn a_failed_monitor_is_counted_once_and_planned_for() {
         world.asked.last().unwrap().1.find_id("status-2-fail-count-web.monitor_10000").is_some()
     );
     assert!(world.entry("web_last_failure_0").is_some());
-    // told again, as the executor does until it is acknowledged
+    // The executor repeats a report until it is acknowledged.
     world.report(2, failure);
     world.pass(10);
     assert_eq!(world.attribute(2, "fail-count-web#monitor_10000"), Some("1"));
@@ -151,7 +151,7 @@ fn a_start_under_way_is_taken_over_by_the_next_plan_and_not_repeated() {
     world.tell(Event::Replan { reason: "first".into() });
     world.pass(10);
     let start = world.one();
-    // the scheduler sees a start under way and plans it again, under other numbers
+    // The scheduler sees the pending start and plans it again with different action ids.
     world.graphs.push_back(graph(
         &[operation(7, "start", 2, 0, &[]), operation(8, "monitor", 2, 10_000, &[7])].concat(),
     ));
@@ -169,7 +169,7 @@ fn a_start_under_way_that_is_to_be_undone_first_does_not_stand_for_the_start_aft
     world.tell(Event::Replan { reason: "first".into() });
     world.pass(10);
     let start = world.one();
-    // it has come into a group behind something that does not run yet: down, and up again
+    // The resource was added to a group after a stopped resource, so it must restart.
     let restart = [
         operation(7, "stop", 2, 0, &[]),
         operation(8, "start", 2, 0, &[7]),
@@ -226,7 +226,7 @@ fn when_the_scheduler_fails_nothing_happens_until_something_changes_or_time_has_
         world.controller.waiting(world.clock()),
         [Waiting::PlanFailed { reason: "it crashed on pe-error-3".into() }]
     );
-    // it is asked again, less and less often
+    // The scheduler is retried with an increasing delay.
     world.pass(6_000);
     world.pass(10);
     assert_eq!(world.asked.len(), asked + 1);
@@ -239,7 +239,7 @@ fn when_the_scheduler_fails_nothing_happens_until_something_changes_or_time_has_
     world.tell(Event::Replan { reason: "a good change".into() });
     world.pass(10);
     assert!(world.controller.waiting(world.clock()).is_empty());
-    // a failure after that begins to count anew
+    // A success resets the retry delay.
     world.scheduler = false;
     world.tell(Event::Replan { reason: "test".into() });
     world.pass(10);
@@ -533,7 +533,8 @@ fn without_quorum_no_stop_waits_for_a_resource_on_a_lost_node() {
     }
 }
 
-/// Returns `true` if the scheduler of an unfenced side without quorum sees no resource on a lost node.
+/// Returns `true` if, without quorum or fencing, the scheduler's input omits the resources of a
+/// lost node.
 fn hides_lost_resource(policy: &str) -> bool {
     let mut world = World::formed();
     let mut config = cib::Element::clone(world.controller.config.document().unwrap());
@@ -635,7 +636,7 @@ fn a_monitor_that_is_cancelled_after_its_plan_leads_to_another_plan() {
 #[test]
 fn nothing_starts_during_a_stop_that_the_plan_does_not_contain() {
     let mut world = World::formed();
-    // The resource is enabled again while it stops, so the second plan takes it for active.
+    // The resource is re-enabled while it is stopping, so the second plan considers it active.
     let dependent = operation(1, "start", 2, 0, &[]).replace("web", "dependent");
     let mut plan = |synapses: &str| {
         world.graphs.push_back(graph(synapses));

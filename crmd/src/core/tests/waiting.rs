@@ -1,5 +1,5 @@
-//! Stories of what must end before something else begins: notifications and promotions before the
-//! next plan, one operation of a resource before its next.
+//! Tests of ordering. Notifications and promotions must end before the next plan, and a resource
+//! runs one operation at a time.
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "a story looks for the few effects it is about")]
 
@@ -10,8 +10,8 @@ use crate::core::interface::Event;
 use crate::core::testing::{World, graph, operation};
 use crate::core::waiting::Waiting;
 
-/// An action that goes on when its plan is broken off, as the scheduler marks what instances hear
-/// after an operation.
+/// Gives an action the priority of a post-notification, so that it runs even if its transition is
+/// aborted.
 fn last(action: &str) -> String {
     action.replacen("<synapse>", "<synapse priority=\"1000000\">", 1)
 }
@@ -43,7 +43,8 @@ fn instances_hear_of_a_start_whose_plan_was_broken_off_before_another_plan_is_ma
     assert_eq!(notified.iter().map(|o| o.action.name()).collect::<Vec<_>>(), ["notify"; 2]);
     world.pass(10);
     assert_eq!(world.asked.len(), asked);
-    // one agent has no such action, the other fails: neither holds anything up, or counts
+    // One agent does not implement `notify` and the other fails. Neither blocks the next plan or
+    // counts as a failure.
     world.ends(&notified[0], 3);
     world.ends(&notified[1], 1);
     world.pass(10);
@@ -155,7 +156,7 @@ fn what_fails_as_soon_as_it_is_recovered_is_recovered_once_a_second() {
     assert_eq!(world.asked.len(), asked);
     world.pass(100);
     assert_eq!(world.asked.len(), asked + 1);
-    // nothing else waits for that
+    // The delay does not apply to other changes.
     world.ends(&monitor, 7);
     an_attribute_changes(&mut world, "x");
     assert_eq!(world.asked.len(), asked + 2);

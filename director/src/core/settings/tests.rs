@@ -1,4 +1,4 @@
-//! What parameters mean, and which are refused.
+//! Tests of parsing and validating a director's parameters.
 
 use super::*;
 

@@ -7,7 +7,7 @@ use crate::plan::{Kind, Plan, quote};
 /// The status codes that keepalived accepts without `status_code`.
 const DEFAULT_STATUS: &str = "200-299";
 
-/// Reads a check. `site` is the `virtualhost` of the real server.
+/// Parses a check block. `site` is the `virtualhost` of the real server.
 pub(super) fn read(
     block: &Entry,
     timers: &Timers,
@@ -18,7 +18,7 @@ pub(super) fn read(
     let mut timers = timers.clone();
     let mut check = Check::default();
     let mut entries = self::entries(block, plan);
-    // SMTP_CHECK may have its options in a block of their own
+    // `SMTP_CHECK` may have its options in a nested `host` block.
     if let Some(at) = entries.iter().position(|entry| entry.key == "host") {
         let host = entries.remove(at);
         entries.extend(self::entries(&host, plan));
@@ -103,7 +103,7 @@ pub(super) fn read(
     check
 }
 
-/// Reads a `url` block.
+/// Parses a `url` block.
 fn url(block: &Entry, scheme: &str, site: Option<&str>, plan: &mut Plan) -> Check {
     let mut check = Check::new(page(scheme, "/"));
     let mut site = site.map(str::to_owned);
@@ -125,13 +125,13 @@ fn url(block: &Entry, scheme: &str, site: Option<&str>, plan: &mut Plan) -> Chec
     check
 }
 
-/// Writes a page with its own options behind it.
+/// Formats a page followed by its own options.
 fn with_options(page: &Check) -> String {
     let options = page.options.iter().map(|(name, value)| format!(" {name}={}", quote(value)));
     page.what.clone() + &options.collect::<String>()
 }
 
-/// Returns the check of a `misc_path`.
+/// Converts a `misc_path` entry to a command check.
 fn command(path: &Entry, user: Option<&str>, plan: &mut Plan) -> String {
     let mut line = path.value().to_owned();
     if let [_, arguments @ ..] = path.values.as_slice()
@@ -141,7 +141,7 @@ fn command(path: &Entry, user: Option<&str>, plan: &mut Plan) -> String {
         plan.say(Kind::Corrected, &path.place, text);
         line.extend(arguments.iter().map(|word| format!(" {}", quote(word))));
     }
-    // The director would replace these.
+    // Escape `%`, because the director would expand these placeholders.
     if ["%h", "%p", "%%"].iter().any(|placeholder| line.contains(placeholder)) {
         line = line.replace('%', "%%");
     }

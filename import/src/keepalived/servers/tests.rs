@@ -1,8 +1,9 @@
-//! Virtual servers of keepalived.conf, and the directors that they become.
+//! Tests of converting keepalived's virtual servers to directors.
 
 use crate::{Facts, Source, import};
 
-/// Imports a virtual server with this content. Returns the words of `pcs director create`, and the remarks.
+/// Imports a virtual server with this content. Returns the arguments of `pcs director create`, and
+/// the remarks.
 fn director(content: &str) -> (Vec<String>, String) {
     let text = format!(
         "global_defs {{\nscript_user nobody\n}}\nvirtual_server 10.0.0.100 80 {{\nprotocol TCP\n{content}\n}}\n"

@@ -1,8 +1,8 @@
-//! Random events: what holds whatever happens.
+//! Checks the executor's invariants under random events.
 
 use super::*;
 
-/// What must hold whatever happens, checked on the effects of random events.
+/// An observer that checks invariants on the executor's effects.
 #[derive(Default)]
 struct Watcher {
     alive: BTreeMap<Token, (ResourceId, bool)>,
@@ -24,7 +24,7 @@ impl Watcher {
                         *self.spawned.entry(operation.transition_key.clone()).or_default() += 1;
                     }
                 }
-                // Older ones are told again to each new node daemon.
+                // Skip older reports, which are resent to each new node daemon.
                 Effect::Report(ExecutorReport::Result { report, record })
                     if *report > self.last_report =>
                 {
@@ -64,7 +64,7 @@ fn whatever_happens_nothing_runs_twice_at_once_and_every_result_is_told() {
                     world.execute(op(resource, "monitor", 1_000, &format!("{step}:2:0:x")));
                 }
                 5 => {
-                    // Asked again, as a new DC does that has not seen the answer.
+                    // Repeat a request, like a new DC that has not seen the result.
                     let count = u64::try_from(asked.len()).unwrap();
                     if count > 0 {
                         let recent = count - 1 - dice.u64(..count.min(3));
@@ -92,7 +92,7 @@ fn whatever_happens_nothing_runs_twice_at_once_and_every_result_is_told() {
                 }
             }
             world.event(Event::Tick);
-            // Given up processes free their resource though no exit was seen.
+            // An abandoned process releases its resource without an exit event.
             let executor = &world.executor;
             watcher.alive.retain(|token, _| executor.running.contains_key(token));
             let effects = std::mem::take(&mut world.out);
@@ -102,7 +102,7 @@ fn whatever_happens_nothing_runs_twice_at_once_and_every_result_is_told() {
                 assert!(wake > Monotonic(world.at), "seed {seed}: the caller would spin");
             }
         }
-        // Everything ends at last.
+        // Let all remaining processes exit.
         for _ in 0..2_000 {
             let Some(token) = watcher.alive.keys().next().copied() else { break };
             watcher.alive.remove(&token);

@@ -1,4 +1,4 @@
-//! The group's votes: what its members claim, and what that makes of the view.
+//! Collects the members' votes and computes the quorum of the current view.
 
 use model::group::Quorum;
 use std::collections::BTreeMap;
@@ -14,7 +14,7 @@ impl Group {
         self.conf.nodes.get(&self.me.node).map_or(1, |node| node.votes)
     }
 
-    /// Returns what the members say about votes.
+    /// Returns the vote information that each of `members` announces.
     pub(super) fn claims(&self, members: &[NodeId]) -> BTreeMap<NodeId, VoteClaim> {
         let own = VoteClaim {
             votes: self.own_votes(),
@@ -40,13 +40,13 @@ impl Group {
         members.iter().filter_map(claim).collect()
     }
 
-    /// Judges the view again, since votes, expectations or what must be waited for may have
-    /// changed in it; tells the view again when the verdict did.
+    /// Recomputes the quorum of the current view, and emits the view again if `quorate` changed.
     pub(super) fn count_votes(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let Some(stamp) = self.installed.as_ref().map(|i| i.stamp.clone()) else { return };
         let mut claims = self.claims(&stamp.members);
         for (node, claim) in &mut claims {
-            // A member that is not in this view (any more, or yet) speaks of another one.
+            // The quorum flags of a member that has a different view installed do not apply to this
+            // view.
             let here = *node == self.me.node || {
                 let contact = self.peers.get(node).and_then(|peer| peer.contact.as_ref());
                 contact.is_some_and(|c| c.last.installed.as_ref() == Some(&stamp))
@@ -58,7 +58,7 @@ impl Group {
                 claim.wait_for_all_satisfied = false;
             }
         }
-        // A member that fell silent keeps its votes until a view without it holds.
+        // A silent member keeps its votes until a view without it is installed.
         for member in &stamp.members {
             let votes = self.conf.nodes.get(member).map_or(1, |node| node.votes);
             claims.entry(*member).or_insert(VoteClaim { votes, ..VoteClaim::default() });
@@ -79,8 +79,10 @@ impl Group {
         }
     }
 
-    /// Judges a view by what its members claim. A node that was removed has no quorum whatever its
-    /// old corosync.conf says: the others start what it runs.
+    /// Computes a view's quorum from its members' claims.
+    ///
+    /// A node that was removed from the cluster never has quorum, because the remaining nodes take
+    /// over its resources.
     pub(super) fn judge(&mut self, number: u64, claims: &BTreeMap<NodeId, VoteClaim>) {
         let votes = self.conf.votes();
         let quorum = judge(&self.conf.rules, &votes, number, claims, &mut self.history);
@@ -93,8 +95,8 @@ impl Group {
         contact.is_some_and(|contact| contact.last.leaving)
     }
 
-    /// last_man_standing: when a quorate view has lasted for the window, its votes are all that is
-    /// expected.
+    /// Applies `last_man_standing`: once a quorate view has lasted for the configured window,
+    /// lowers the expected votes to the view's votes.
     fn stand_last(&mut self, now: Monotonic, total: u32) {
         let Some(window) = self.conf.rules.last_man_standing_ms else { return };
         if !self.quorum.quorate || total >= self.history.expected {
@@ -108,7 +110,8 @@ impl Group {
         }
     }
 
-    /// allow_downscale: an orderly leave lowers what is expected, down to the file's number.
+    /// Applies `allow_downscale`: when a member leaves cleanly, lowers the expected votes, but not
+    /// below the configured `expected_votes`.
     pub(super) fn downscale(&mut self, leaver: NodeId) {
         let in_view = self.view().is_some_and(|view| view.members.contains_key(&leaver));
         if !self.conf.rules.allow_downscale || !self.quorum.quorate || !in_view {

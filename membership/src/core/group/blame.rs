@@ -1,11 +1,11 @@
-//! Decides which node leaves the view when two members lose each other.
+//! Decides which node leaves the view when two members lose contact with each other.
 //!
-//! A bad cable or a pause affects all contacts of one node, but their tokens run out at different
-//! moments. In between, the fault looks like a break between two nodes, and either could be the one to go.
-//! Late heartbeats show which of them has the fault:
+//! A bad cable or a pause affects all contacts of one node, but their tokens expire at different
+//! times. In between, the fault looks like a break between two nodes, and either node could be
+//! excluded. Late heartbeats show which node is faulty:
 //!
-//! - A node that has recently missed most members is *isolated*. It does not declare a member lost
-//!   while another member still hears that one.
+//! - A node that has recently missed heartbeats from most members is *isolated*. It does not
+//!   declare a member lost while another member still receives that member's heartbeats.
 //! - Every other node sides with the member whose heartbeats it has received on time.
 
 use std::collections::BTreeMap;
@@ -17,18 +17,19 @@ use super::super::event::Effect;
 use super::super::peer::Contact;
 use super::Group;
 
-/// Heartbeat intervals between the moments at which two isolated nodes give up. If both left at once,
-/// the remaining members could lose their quorum.
+/// The delay between two isolated nodes leaving the view, in heartbeat intervals. If both left at
+/// once, the remaining members could lose quorum.
 const STAGGER_BEATS: u64 = 3;
 
-/// The members whose heartbeats were recently late, and when that was last.
+/// The members whose heartbeats were recently overdue, each with the last time this happened.
 pub(super) struct Suspects {
     missed_at: BTreeMap<NodeId, Monotonic>,
     token_ms: u64,
 }
 
 impl Suspects {
-    /// Returns `true` if `other` was missed, and `one` was on time for the whole token before that.
+    /// Returns `true` if `other` was recently overdue, and `one` has been on time since at least
+    /// one token timeout before that.
     pub(super) fn is_steadier(&self, one: NodeId, other: NodeId) -> bool {
         let Some(other_at) = self.missed_at.get(&other) else { return false };
         self.missed_at.get(&one).is_none_or(|at| other_at.since(*at) >= self.token_ms)
@@ -42,9 +43,11 @@ impl Group {
         members.filter_map(|node| Some((*node, self.peers.get(node)?.contact.as_ref()?)))
     }
 
-    /// Returns `true` if this node and the members that it has heard on time are no majority of the view.
+    /// Returns `true` if this node and the members whose heartbeats arrive on time do not form a
+    /// majority of the view.
     ///
-    /// A node of a pair cannot tell its own fault from that of its peer, so it never counts as isolated.
+    /// In a two-member view, a node cannot distinguish its own fault from its peer's, so it never
+    /// counts as isolated.
     pub(super) fn is_isolated(&self, now: Monotonic) -> bool {
         let members = self.view().map_or(0, |view| view.members.len());
         let token_ms = self.conf.token_ms;
@@ -55,10 +58,10 @@ impl Group {
             && 2 * (steady.count() + 1) <= members
     }
 
-    /// Returns the peers whose token has run out and that this node may declare lost now.
+    /// Returns the peers whose token has expired and that this node may declare lost now.
     ///
-    /// An isolated node waits one more token for a member that another member still hears. After that
-    /// it leaves the view itself.
+    /// An isolated node waits one more token timeout for a member that is still in contact with
+    /// another member. After that, the isolated node leaves the view itself.
     pub(super) fn take_expired(&mut self, now: Monotonic) -> Vec<NodeId> {
         let token_ms = self.conf.token_ms;
         let deadlines = self
@@ -81,13 +84,15 @@ impl Group {
         expired.into_iter().map(|(node, _)| node).collect()
     }
 
-    /// The member with the highest number gives up first.
+    /// Returns the extra delay before this node leaves the view when isolated. The member with the
+    /// highest node ID leaves first.
     fn stagger_ms(&self) -> u64 {
         let ahead = self.member_contacts().filter(|(node, _)| *node > self.me.node).count();
         ahead as u64 * STAGGER_BEATS * heartbeat_interval_ms(self.conf.token_ms)
     }
 
-    /// Returns `true` if `node` is a member, and another member reports that it hears `node` on time.
+    /// Returns `true` if `node` is a member and another member reports receiving its heartbeats on
+    /// time.
     fn is_heard_by_another(&self, now: Monotonic, node: NodeId) -> bool {
         self.member_contacts().any(|(member, _)| member == node)
             && self.member_contacts().any(|(witness, contact)| {
@@ -97,7 +102,8 @@ impl Group {
             })
     }
 
-    /// Returns the members whose heartbeats were recently late here, unless the fault may be this node's.
+    /// Returns the members whose heartbeats were recently overdue. The result is empty if this node
+    /// is isolated, because the fault may be local.
     pub(super) fn suspects(&self, now: Monotonic) -> Suspects {
         let token_ms = self.conf.token_ms;
         let abstains = !Safeguard::IsolatedNodeAbstains.is_enabled() || self.is_isolated(now);
@@ -107,8 +113,10 @@ impl Group {
         Suspects { missed_at: missed.collect(), token_ms }
     }
 
-    /// Bars each suspect that a steadier member has lost. The set without that member is then smaller
-    /// than the set without the suspect, so all members choose the same one, whatever their version.
+    /// Excludes each suspect that a more reliable member has lost contact with.
+    ///
+    /// This makes the set without the suspect larger than the set without the reliable member, so
+    /// all members choose it, whatever version they run.
     pub(super) fn second_losses(&mut self, now: Monotonic) {
         let suspects = self.suspects(now);
         let is_lost_by_another = |suspect: &NodeId| {
@@ -132,10 +140,11 @@ impl Group {
         }
     }
 
-    /// Asks the caller to listen if the next view lacks most members because they have given this node up.
+    /// Emits `Effect::Listen` if the next view lacks members because they have dropped this node.
     ///
-    /// This node hears them, so it was the absent one, although its clock may not show that: a hypervisor
-    /// can stop the clock with the machine. If the network works, they are back within a few heartbeats.
+    /// This node still receives their heartbeats, so it was itself absent. Its clock may not show
+    /// that, because a hypervisor can pause the clock along with the machine. If the network works,
+    /// the members return within a few heartbeats.
     pub(super) fn listen_if_given_up(
         &self,
         now: Monotonic,
@@ -154,8 +163,9 @@ impl Group {
         let listen_ms = if 2 * next.len() <= view.members.len() {
             Some(overdue_ms).filter(|_| count > 0)
         } else {
-            // One broken link costs one member. A second one was lost in a race between two proposals, and is back soon.
-            // That takes one more token if the other proposal's DC has fenced a member of this view meanwhile.
+            // One broken link removes only one member. A second missing member was dropped in a
+            // race between two proposals and will return soon. That takes one more token timeout if
+            // the other proposal's DC has meanwhile fenced a member of this view.
             Some(2 * self.conf.token_ms).filter(|_| count > 1)
         };
         if let Some(ms) = listen_ms.filter(|_| Safeguard::PausedNodeListens.is_enabled()) {

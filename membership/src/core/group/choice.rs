@@ -9,9 +9,11 @@ use super::super::peer::Contact;
 use super::Group;
 
 impl Group {
-    /// Returns number and digest of the view a peer is in. A peer that proposed our view counts as
-    /// being in it: it installs the view when it hears our proposal, and only a later heartbeat says so.
-    /// So does a peer that has installed our proposal before us, or we would turn away from it for that.
+    /// Returns the number and digest of a peer's current view.
+    ///
+    /// Two transient states count as being in this node's view. A peer that has proposed this view
+    /// is about to install it. A peer that has already installed this node's proposal is only one
+    /// step ahead, and must not rank lower for that.
     fn view_of(&self, contact: &Contact) -> Option<(u64, u64)> {
         let theirs = contact.last.installed.as_ref().map(|view| (view.number, view.digest));
         let wanted = (contact.last.proposal.number, contact.last.proposal.digest);
@@ -23,7 +25,7 @@ impl Group {
         .or(theirs)
     }
 
-    /// Collects what all members of a set know alike.
+    /// Collects the candidates for the next view, with their votes, views and connectivity.
     fn candidates(&self, now: Monotonic) -> Candidates {
         let mut all = Candidates::default();
         let me = self.me.node;
@@ -44,7 +46,8 @@ impl Group {
             one.last.is_mutual_with(two) || (one.is_presumed(now) && in_view(&two))
         };
         let suspects = self.suspects(now);
-        // The node that the other one has lost is in doubt, unless only the accuser was missed here.
+        // Suspect the node that was reported lost, unless this node has missed heartbeats only from
+        // the accuser.
         let in_doubt = |accused: NodeId, accuser: NodeId| {
             if suspects.is_steadier(accused, accuser) { accuser } else { accused }
         };
@@ -58,8 +61,8 @@ impl Group {
                 all.views.insert(*node, view);
             }
             for (other, theirs) in taken.range(..node) {
-                // Only members of one view accuse each other. A doubt that depended on this node's view
-                // alone would make it prefer another set than its peers do, and no view would form.
+                // Count accusations only between members of the same view. Otherwise this node
+                // could rank the sets differently from its peers, and no view would form.
                 let are_together = in_view(node)
                     && in_view(other)
                     && self.view_of(contact) == self.view_of(theirs);
@@ -78,8 +81,9 @@ impl Group {
         all
     }
 
-    /// Returns the nodes that have just arrived and do not hear all members yet. A set with such a node would lack a
-    /// healthy member, which would be fenced for it.
+    /// Returns the newly arrived nodes that are not yet in contact with all members.
+    ///
+    /// A view that included such a node would exclude a healthy member, which would then be fenced.
     fn unready_newcomers(&self, now: Monotonic, all: &Candidates) -> BTreeSet<NodeId> {
         let Some(view) = self.view() else { return BTreeSet::new() };
         let stays = |member: &&NodeId| all.pairs.contains(&(self.me.node, **member));
@@ -100,8 +104,10 @@ impl Group {
             .collect()
     }
 
-    /// Finds the best set whose members may come. One who wants a better set without us counts
-    /// as ours until that has stayed a wish for too long.
+    /// Chooses the best set of nodes to propose.
+    ///
+    /// A peer that proposes a better set without this node remains a candidate for half a token
+    /// timeout. After that, the peer is left out.
     pub(super) fn choose(&mut self, now: Monotonic) -> Choice {
         let all = self.candidates(now);
         let patience = self.patience_ms();

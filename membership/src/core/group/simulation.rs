@@ -1,5 +1,7 @@
-//! A network in memory for groups: delay, loss, cuts of one direction or one link, pauses,
-//! crashes. Stories in `tests.rs` stand on it; the random runs below look for what nobody told.
+//! A simulated network for membership tests, with delay, packet loss, one-way and per-link cuts,
+//! pauses and crashes.
+//!
+//! The scenario tests in `tests.rs` use it. This module also has randomized tests.
 
 use model::group::LinkId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,7 +28,7 @@ pub(super) struct Net {
     pub(super) now: Monotonic,
     pub(super) hosts: BTreeMap<u32, Host>,
     pub(super) conf: GroupConf,
-    /// Directions that carry nothing: from, to, link.
+    /// The directions that drop all packets, as `(from, to, link)`.
     pub(super) cut: BTreeSet<(u32, u32, u8)>,
     pub(super) loss_percent: u64,
     pub(super) delay_ms_max: u64,
@@ -75,7 +77,8 @@ impl Net {
         self.random.u64(..sides)
     }
 
-    /// Starts a host that was off, or a node daemon that died: in the same boot if asked.
+    /// Starts a node daemon. If `same_boot` is `true`, only the daemon restarts. Otherwise the host
+    /// reboots.
     pub(super) fn start(&mut self, id: u32, same_boot: bool) {
         let before = self.hosts.get(&id);
         let boot = before.map_or(1, |host| host.boot + u128::from(!same_boot));
@@ -145,7 +148,7 @@ impl Net {
         self.hosts[&id].group.view().unwrap().clone()
     }
 
-    /// Returns what happened on a host since the last look at it, sends left out.
+    /// Drains the effects recorded for a host, which exclude sends.
     pub(super) fn take_effects(&mut self, id: u32) -> Vec<(Monotonic, Effect)> {
         std::mem::take(&mut self.host(id).effects)
     }
@@ -178,7 +181,7 @@ impl Net {
         }
     }
 
-    /// Has the last sender answered, as the thread does by its address.
+    /// Delivers new `AnswerUnlisted` effects to the last sender, as the heartbeat thread does.
     fn answer(&mut self, from: u32, to: u32, effects: usize) {
         let fresh = self.host(from).effects.split_off(effects);
         for (at, effect) in fresh {
@@ -211,7 +214,7 @@ impl Net {
         }
     }
 
-    /// Lets the time pass and everything happen in it.
+    /// Runs the simulation for `ms` milliseconds.
     pub(super) fn run(&mut self, ms: u64) {
         let end = self.now + ms;
         loop {
@@ -229,7 +232,7 @@ impl Net {
                 let host = self.host(id);
                 let late_ms = next.since(host.wake);
                 self.tell(id, Event::Tick { late_ms });
-                // A tick that changes nothing must not come again in the same millisecond for ever.
+                // A tick must advance the wake time, or the caller would spin.
                 assert!(self.host(id).wake > next, "n{id} wants to be woken at once again");
             } else if let Some((_, (to, link, heartbeat))) = self.wire.pop_first() {
                 self.deliver(to, link, heartbeat);
@@ -241,7 +244,7 @@ impl Net {
     fn deliver(&mut self, to: u32, link: u8, heartbeat: Heartbeat) {
         let Some(host) = self.hosts.get(&to).filter(|host| host.up) else { return };
         if host.paused_until > self.now {
-            // The socket keeps it until the thread runs again.
+            // The socket buffers the packet until the paused thread resumes.
             self.posted += 1;
             self.wire.insert((host.paused_until, self.posted), (to, link, heartbeat));
             return;
@@ -253,8 +256,8 @@ impl Net {
     }
 }
 
-/// What must be true at any moment: one number and digest is one set, views contain their node,
-/// numbers grow, and no view holds two nodes one of which was known to be lost by the other.
+/// Checks the invariants of all nodes: a view's number and digest identify one member set, each
+/// view contains its own node, and `check_steps` passes.
 fn check_history(net: &Net, trace: &str) {
     let mut sets: BTreeMap<(u64, u64), Vec<NodeId>> = BTreeMap::new();
     for (id, host) in &net.hosts {
@@ -268,8 +271,8 @@ fn check_history(net: &Net, trace: &str) {
     }
 }
 
-/// What one node was told must make sense in its order: numbers grow, and who was lost or booted
-/// again while in the view is seen out of it before it is in again.
+/// Checks one node's effects. View numbers must increase, and a lost or rebooted member must be
+/// absent from a view before it rejoins.
 fn check_steps(id: u32, effects: &[(Monotonic, Effect)], trace: &str) {
     let mut last: Option<&View> = None;
     let mut gone: BTreeSet<NodeId> = BTreeSet::new();
@@ -301,7 +304,7 @@ fn check_steps(id: u32, effects: &[(Monotonic, Effect)], trace: &str) {
     }
 }
 
-/// Two sides that do not overlap are never quorate at once when they agree on what is expected.
+/// Checks that no two disjoint, fully agreed views have quorum at the same time.
 fn check_one_quorum(net: &Net, trace: &str) {
     let quorate: Vec<(u32, Vec<u32>)> = net
         .hosts
@@ -348,13 +351,13 @@ fn random_run(seed: u64, nodes: u32) {
         net.run(ms);
         check_history(&net, &trace);
         check_one_quorum(&net, &trace);
-        // Keeps the logs short; what was checked need not be kept.
+        // Drop effects that have been checked, to keep the lists short.
         for id in 1..=nodes {
             let last = net.host(id).effects.iter().rposition(|(_, e)| matches!(e, Effect::View(_)));
             net.host(id).effects.drain(..last.unwrap_or(0));
         }
     }
-    // Some cuts stay for ever: the views must agree all the same.
+    // The views must converge even if some cuts are permanent.
     net.loss_percent = 0;
     for id in 1..=nodes {
         if !net.hosts[&id].up {
@@ -377,7 +380,7 @@ fn random_run(seed: u64, nodes: u32) {
             assert_eq!(theirs, view, "{trace}: {views:?}, cut {:?}", net.cut);
         }
     }
-    // Whole again: one view of all.
+    // After the network heals, all nodes must form one view.
     net.heal();
     net.run(20_000);
     let all: Vec<u32> = (1..=nodes).collect();
@@ -397,8 +400,8 @@ fn whatever_happens_views_agree_and_become_whole_again() {
     }
 }
 
-/// Node daemons that die and are back within the token, on a network that loses and delays: nobody may
-/// ever see the members change.
+/// Restarts node daemons within the token timeout on a lossy network, and checks that the
+/// membership never changes.
 #[test]
 fn node_daemons_that_are_back_in_time_never_change_the_members() {
     for seed in 0..20 {

@@ -1,4 +1,4 @@
-//! Stories of groups.
+//! Scenario tests of the membership state machine.
 use super::super::event::PeerChange;
 use super::super::quorum::VoteRules;
 use super::simulation::Net;
@@ -14,7 +14,7 @@ fn two() -> Net {
     formed(Net::new(2, 1, rules, 7))
 }
 
-/// Starts all and forgets how it began.
+/// Starts all nodes, waits for the first view and discards the startup effects.
 fn formed(mut net: Net) -> Net {
     net.start_all();
     net.run(2_000);
@@ -162,7 +162,7 @@ fn a_host_that_boots_takes_no_member_away_from_another() {
         let mut net = formed(Net::new(3, 1, VoteRules::default(), seed));
         net.delay_ms_max = 40;
         net.run(1_000);
-        // it is back when the others have just lost it, and only one of them hears it
+        // Node 1 returns just as its peers declare it lost, and can reach only one of them.
         net.crash(1);
         net.run(700 + 5 * seed);
         net.start(1, false);
@@ -226,7 +226,7 @@ fn when_all_leave_nobody_changes_the_view() {
 #[test]
 fn a_node_that_is_heard_but_does_not_hear_is_left_out_and_nothing_flaps() {
     let mut net = three();
-    // 1 does not hear 3; 2 hears both.
+    // Node 1 receives nothing from node 3. Node 2 receives from both.
     net.cut_one_way(3, 1);
     net.run(5_000);
     let views: Vec<_> = (1..=3).map(|id| net.view(id)).collect();
@@ -264,7 +264,7 @@ fn the_node_between_two_that_do_not_hear_each_other_keeps_the_view_it_was_in() {
 #[test]
 fn one_survivor_that_notices_later_does_not_leave_the_other_alone() {
     let mut net = three();
-    // 1 dies; 3 last heard of it 300 ms before 2 did.
+    // Node 1 crashes. Node 3 receives its last heartbeat 300 ms earlier than node 2 does.
     net.cut_one_way(1, 3);
     net.run(300);
     net.crash(1);
@@ -393,14 +393,14 @@ fn a_pair_waits_for_both_once_and_then_each_goes_on_alone() {
     net.crash(2);
     net.run(1_500);
     assert!(net.full_view(1).quorate);
-    // Both off; one comes back and waits.
+    // Both nodes are off. One restarts and waits for the other.
     net.crash(1);
     net.start(1, false);
     net.run(1_500);
     assert!(!net.full_view(1).quorate);
     assert_eq!(net.host(1).group.quorum().waiting_for, [NodeId(2)]);
     net.take_effects(1);
-    // Told from outside that nobody need be waited for.
+    // Lift `wait_for_all` externally.
     net.tell(1, Event::WaitForAllSatisfied);
     let views = net.views_seen(1);
     let [(_, view)] = &views[..] else { panic!("{views:?}") };
@@ -438,7 +438,7 @@ fn the_last_man_stands_after_its_window() {
     net.crash(2);
     net.run(4_000);
     assert!(!net.full_view(1).quorate);
-    // Those who come back raise it again.
+    // Returning nodes raise the expected votes again.
     net.start(2, false);
     net.start(3, false);
     net.run(2_000);
@@ -516,13 +516,13 @@ fn a_node_that_was_removed_while_it_was_away_learns_it_and_serves_nothing() {
         .into_iter()
         .any(|(_, effect)| effect == Effect::Warning(Warning::Removed { by: "n1".to_owned() }));
     assert!(told);
-    // The file names it again, and nothing is told here: quorum comes back all the same.
+    // Node 1 lists node 2 again. Node 2 must regain quorum without reloading its own file.
     let mut conf = net.conf.clone();
     (conf.version, conf.digest) = (3, 3);
     net.tell(1, Event::ConfChanged(Box::new(conf)));
     net.run(3_000);
     assert!(net.full_view(2).quorate && !net.host(2).group.quorum().removed);
-    // An older file elsewhere proves nothing.
+    // An older corosync.conf on a peer must not count as a removal.
     let mut net = two();
     let mut conf = net.conf.clone();
     conf.nodes.remove(&NodeId(2));
@@ -550,7 +550,7 @@ fn nodes_without_a_name_in_the_file_are_called_what_they_call_themselves() {
             let names: Vec<String> = view.members.values().map(|m| m.name.to_string()).collect();
             assert_eq!(names, ["host1", "host2"], "n{id} at {at:?}");
         }
-        // The file is read again, and says no more than before.
+        // Reloading a file that still has no names must keep the learned names.
         net.tell(id, Event::ConfChanged(Box::new(plain.clone())));
         assert_eq!(net.host(id).group.conf.name_of(NodeId(1)), "host1");
         assert_eq!(net.host(id).group.conf.name_of(NodeId(2)), "host2");
@@ -663,7 +663,7 @@ fn a_peer_that_keeps_getting_lost_must_prove_itself_longer_each_time() {
     assert!(waits[5] <= 3_500, "neither has quorum, and watchdogs do not wait: {waits:?}");
 }
 
-/// Cuts a pair again and again; returns how long it took each time until it was one again.
+/// Partitions a two-node cluster repeatedly, and returns how long each merge took.
 fn waits_after_cuts(net: &mut Net) -> Vec<u64> {
     let mut waits = Vec::new();
     for _ in 0..6 {

@@ -1,11 +1,11 @@
-//! What the log on disk survives: torn writes at every byte, damage, full disks, second owners.
+//! Tests of the on-disk log with torn writes, corruption, full disks and concurrent access.
 
 use std::os::unix::fs::FileExt as _;
 
 use super::*;
 use crate::raft::record::{Hard, LogEntry, Snapshot};
 
-/// A directory in memory where there is one: the tests are about bytes, not about the disk's time.
+/// Returns a temporary directory, in memory if possible so that syncs are fast.
 fn scratch() -> tempfile::TempDir {
     tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).expect("a directory")
 }
@@ -39,7 +39,7 @@ fn file_of(dir: &Path) -> PathBuf {
     dir.join("raft").join(format!("log-{:016}", numbers.last().expect("a file")))
 }
 
-/// Writes a base and some entries; returns where each frame ends.
+/// Writes a base record and some entries. Returns the end offset of each frame.
 fn write_log(dir: &Path, entries: u64) -> Vec<u64> {
     let (mut store, recovered) = open(dir);
     assert_eq!(recovered.state, None);
@@ -78,7 +78,7 @@ fn a_write_torn_at_any_byte_loses_only_itself() {
         for filler in [None, Some(0_u8)] {
             let mut torn = whole[..length].to_vec();
             if let Some(filler) = filler {
-                // Space was reserved: what was not written is zeros.
+                // Simulate preallocated space, where unwritten bytes are zero.
                 torn.resize(whole.len(), filler);
             }
             std::fs::write(&path, &torn).expect("written");
@@ -87,7 +87,7 @@ fn a_write_torn_at_any_byte_loses_only_itself() {
             assert_eq!(last(&recovered.state), complete, "cut at {length}");
             let is_clean = ends.contains(&(length as u64));
             assert_eq!(recovered.torn.is_none(), is_clean, "cut at {length}");
-            // And it goes on from there.
+            // Appending must work after the truncation.
             store.append(&[entry(complete + 1)], true).expect("written");
             drop(store);
             assert_eq!(last(&open(dir.path()).1.state), complete + 1);
@@ -101,7 +101,7 @@ fn damage_to_what_was_synced_is_an_error_that_names_file_and_offset() {
     let ends = write_log(dir.path(), 3);
     let path = file_of(dir.path());
     let whole = std::fs::read(&path).expect("the file");
-    // Every byte of the second frame; the third one calls it synced.
+    // Corrupt each byte of the second frame, which the third frame records as synced.
     for at in ends[0]..ends[1] {
         let mut damaged = whole.clone();
         damaged[usize::try_from(at).expect("small")] ^= 0x55;
@@ -137,7 +137,7 @@ fn an_unsynced_batch_before_a_torn_one_is_no_damage() {
     store.append(&[hard(2)], false).expect("written");
     store.append(&[entry(3)], true).expect("written");
     drop(store);
-    // The pages of the second batch arrived, those of the first did not.
+    // Simulate a crash in which the second batch reached the disk but the first did not.
     let file = OpenOptions::new().write(true).open(&path).expect("the file");
     file.write_all_at(&[0xee; 4], start).expect("written");
     drop(file);
@@ -213,7 +213,7 @@ fn a_refused_write_keeps_nothing_and_the_log_goes_on_once_it_is_opened_again() {
     let dir = scratch();
     let ends = write_log(dir.path(), 1);
     let (mut store, _) = open(dir.path());
-    // A file that is open for reading only refuses as a full disk does, half-way or at once.
+    // Simulate a full disk with a read-only descriptor.
     let path = file_of(dir.path());
     let good = {
         let segment = store.segment.as_mut().expect("a file");
@@ -237,7 +237,7 @@ fn nothing_is_written_behind_a_batch_that_was_refused() {
     let dir = scratch();
     write_log(dir.path(), 1);
     let (mut store, _) = open(dir.path());
-    // No copy can be kept where a file is in the way; the disk itself is well.
+    // Make archiving fail on a healthy disk by putting a file in place of the directory.
     std::fs::write(dir.path().join("raft/archive"), b"").expect("written");
     let refused = store.append(&[Record::archive("stale-g1"), entry(3)], true);
     assert!(matches!(refused, Err(AppendError::Io { .. })), "{refused:?}");

@@ -1,12 +1,14 @@
-//! Random schedules: faults for a while, then none, and everything must be whole. One seed is one
-//! schedule; `RAFT_SEEDS=1000 cargo test -p membership chance` runs more of them,
-//! `RAFT_SEED=17 … -- --nocapture` replays one and prints what happened.
+//! Randomized tests that inject faults for a while and then check that the cluster recovers fully.
+//!
+//! Each seed gives one schedule. `RAFT_SEEDS=1000 cargo test -p membership chance` runs more seeds.
+//! `RAFT_SEED=17 … -- --nocapture` replays one seed and prints its trace.
 
 use super::faults::{Alone, Faults};
 use super::world::World;
 use crate::raft::event::{Event, RequestId, VoterChange};
 
-/// Enough to have caught every rule that was taken out on purpose, in about a second.
+/// The default number of seeds, which runs in about a second and is enough to detect each
+/// deliberately disabled rule.
 const SEEDS: u64 = 40;
 
 #[derive(Clone, Copy)]
@@ -14,9 +16,9 @@ struct Plan {
     nodes: u32,
     steps: u32,
     faults: Faults,
-    /// Orderly leaves and returns.
+    /// `true` if nodes leave cleanly and return.
     leaves: bool,
-    /// Disks that are lost, one at a time.
+    /// `true` if disks are wiped, one at a time.
     wipes: bool,
     marked: bool,
 }
@@ -54,7 +56,8 @@ fn run_seed(seed: u64, plan: Plan, trace: bool) -> Result<(), String> {
     outcome
 }
 
-/// A handover may be under way still: one of a few writes must go through.
+/// Returns `true` if a write reaches all nodes. Tries several times because a leadership transfer
+/// may still be in progress.
 fn writes_again(world: &mut World) -> bool {
     (0..10).any(|_| {
         let write = world.write(world.leader().unwrap_or(0));
@@ -92,7 +95,7 @@ fn disturb(world: &mut World, plan: Plan, wiped: &mut Option<usize>) {
             }
         }
         56 => {
-            // A state machine may cut the log whenever it likes.
+            // The caller may submit a snapshot at any time.
             let at = world.nodes[index].core.as_ref().map_or(0, |core| core.told);
             let state = world.nodes[index].state.iter();
             let data: Vec<u8> = state.flat_map(|write| write.to_be_bytes()).collect();

@@ -1,18 +1,19 @@
-//! The fence device of a pair: it is slow, fails at times, and confirms late.
+//! A simulated fence device for a two-node cluster. It is slow, sometimes fails and confirms late.
 
 use super::faults::Alone;
 use super::rules::Rule;
 use super::world::World;
 use crate::raft::event::{Event, Licence};
 
-/// A request to the device.
+/// A pending fencing request.
 #[derive(Debug)]
 pub(super) struct Fencing {
     by: usize,
     life: u64,
-    /// When it strikes; 0 = it has; `None` = it fails.
+    /// The time at which the device powers off the target. 0 if it already has, `None` if the
+    /// request fails.
     pub(super) strike: Option<u64>,
-    /// When its result arrives.
+    /// The time at which the requester receives the result.
     pub(super) told: u64,
 }
 
@@ -36,13 +37,13 @@ impl World {
         self.fencings.push(Fencing { by: index, life, strike: works.then_some(strike), told });
     }
 
-    /// Tells whether a node waits for the device.
+    /// Returns `true` if the node has a pending fencing request.
     pub(super) fn awaits_fencing(&self, index: usize) -> bool {
         let life = self.nodes[index].incarnation;
         self.fencings.iter().any(|fencing| fencing.by == index && fencing.life == life)
     }
 
-    /// The device acts when it likes, and its confirmation arrives later.
+    /// Executes the fencing requests that are due, and delivers the results that are due.
     pub(super) fn run_device(&mut self) {
         for mut fencing in std::mem::take(&mut self.fencings) {
             let (by, target) = (fencing.by, 1 - fencing.by);
@@ -81,7 +82,7 @@ impl World {
         }
     }
 
-    /// No more strikes; whoever waits for one waits no longer.
+    /// Cancels all pending fencing requests.
     pub(super) fn call_off(&mut self) {
         for fencing in std::mem::take(&mut self.fencings) {
             let node = self.nodes[1 - fencing.by].id;
@@ -89,7 +90,8 @@ impl World {
         }
     }
 
-    /// A survivor that is alone for a while asks to go on alone, or for what lets it.
+    /// Makes a surviving node request to become the only voter, or request fencing first if fencing
+    /// is enabled.
     pub(super) fn want_to_go_alone(&mut self, index: usize) {
         self.nodes[index].alone_at = None;
         if self.core(index).voters().len() != 2 {

@@ -1,4 +1,4 @@
-//! The core on a real log: what it writes is what it starts from again.
+//! Tests that the state machine restarts correctly from a real on-disk log.
 
 use std::collections::VecDeque;
 use std::path::Path;
@@ -60,7 +60,7 @@ impl Alone {
         }
     }
 
-    /// Carries effects out in their order; returns what there is to tell afterwards.
+    /// Executes effects in order and returns the resulting events.
     fn carry_out(&mut self, effects: Vec<Effect>) -> Vec<Event> {
         let mut events = Vec::new();
         for effect in effects {

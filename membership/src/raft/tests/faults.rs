@@ -1,6 +1,6 @@
-//! Chance, and what can go wrong by it.
+//! The random number generator and fault settings of the simulation.
 
-/// A source of chance that a seed determines.
+/// A seeded random number generator.
 #[derive(Clone, Debug)]
 pub(super) struct Chance(fastrand::Rng);
 
@@ -17,7 +17,7 @@ impl Chance {
         self.0.u64(..limit.max(1))
     }
 
-    /// Returns a place in a list of `count`.
+    /// Returns a random index below `count`.
     pub(super) fn place(&mut self, count: usize) -> usize {
         usize::try_from(self.below(count as u64)).unwrap_or(0)
     }
@@ -27,7 +27,7 @@ impl Chance {
     }
 }
 
-/// What can go wrong while the faults last.
+/// The fault rates, in permille, and maximum delays of the simulation.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Faults {
     pub(super) lose: u64,
@@ -35,21 +35,21 @@ pub(super) struct Faults {
     pub(super) delay_ms: u64,
     pub(super) fsync_ms: u64,
     pub(super) detection_ms: u64,
-    /// Packets that arrive again after seconds.
+    /// The rate at which packets are delivered again seconds later, in permille.
     pub(super) again: u64,
-    /// What the fence device takes at most to strike, and then to confirm it.
+    /// The maximum time that the fence device takes to power off a node, and again to confirm it.
     pub(super) device_ms: u64,
     pub(super) device_fails: u64,
-    /// What a survivor of a pair does.
+    /// The behavior of the survivor in a two-node cluster.
     pub(super) alone: Alone,
 }
 
-/// How a pair's survivor goes on.
+/// The way in which the survivor of a two-node cluster continues alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Alone {
     Never,
     Unlicensed,
-    /// It has the other one fenced first, by a device that is slow and fails at times.
+    /// The survivor first fences the other node, using a slow and unreliable device.
     Fenced,
 }
 

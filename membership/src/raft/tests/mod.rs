@@ -1,4 +1,4 @@
-//! The core in a world of simulated clocks, disks and wires: stories, and random schedules.
+//! Scenario and randomized tests of the replicated log with simulated clocks, disks and networks.
 
 mod chance;
 mod device;

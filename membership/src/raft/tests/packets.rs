@@ -1,4 +1,4 @@
-//! Packets of the log's cores: what is in them, and what they become where a rule is removed.
+//! Helpers that inspect packets, or rewrite them to simulate a disabled safety rule.
 
 use model::NodeId;
 use prost::Message as _;
@@ -8,7 +8,7 @@ use crate::raft::consensus::Consensus;
 use crate::raft::lineage::{self, Relation};
 use crate::raft::peers::{Body, Packet};
 
-/// Returns the entries a packet brings.
+/// Returns the indexes of the entries in a packet.
 pub(super) fn entries_in(bytes: &[u8]) -> Vec<u64> {
     let packet = Packet::decode(bytes).unwrap_or_default();
     let Some(Body::Raft(raft)) = packet.body else { return Vec::new() };
@@ -16,13 +16,13 @@ pub(super) fn entries_in(bytes: &[u8]) -> Vec<u64> {
     message.entries.iter().map(|entry| entry.index).collect()
 }
 
-/// Tells whether a packet begins or completes a session.
+/// Returns `true` if a packet is a handshake message.
 pub(super) fn is_greeting(bytes: &[u8]) -> bool {
     let packet = Packet::decode(bytes).unwrap_or_default();
     matches!(packet.body, Some(Body::Greeting(_)))
 }
 
-/// Tells in words what is in a packet.
+/// Returns a readable description of a packet.
 pub(super) fn describe(bytes: &[u8]) -> String {
     let packet = Packet::decode(bytes).unwrap_or_default();
     match packet.body {
@@ -53,8 +53,7 @@ pub(super) fn describe(bytes: &[u8]) -> String {
     }
 }
 
-/// Returns a packet as the receiver would read it if it did not ask whether it belongs to the present
-/// session.
+/// Rewrites a packet so that it passes the receiver's session check.
 pub(super) fn as_if_fresh(receiver: &mut Consensus, from: NodeId, bytes: Vec<u8>) -> Vec<u8> {
     let Ok(mut packet) = Packet::decode(bytes.as_slice()) else { return bytes };
     packet.to = Some(receiver.my_token(from));
@@ -67,7 +66,7 @@ pub(super) fn as_if_fresh(receiver: &mut Consensus, from: NodeId, bytes: Vec<u8>
     packet.encode_to_vec()
 }
 
-/// Returns a packet as an outdated receiver would read it if it did not compare lineages.
+/// Rewrites a greeting so that an outdated receiver does not notice the newer lineage.
 pub(super) fn as_if_of_one_lineage(receiver: &Consensus, bytes: Vec<u8>) -> Vec<u8> {
     let Ok(mut packet) = Packet::decode(bytes.as_slice()) else { return bytes };
     if let Some(Body::Greeting(greeting)) = &mut packet.body

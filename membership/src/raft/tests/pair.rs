@@ -1,5 +1,6 @@
-//! The rules of a pair with fencing, one story for each: it ends well, and where the rule is removed it
-//! does not. The rules of the DC, which need resources, have theirs in
+//! One scenario for each safety rule of the log in a two-node cluster with fencing.
+//!
+//! Each scenario must pass with its rule and fail without it. The rules of the DC are tested in
 //! `record_stories`.
 
 use model::NodeId;
@@ -19,7 +20,7 @@ fn pair(removed: Option<Rule>) -> World {
     world
 }
 
-/// The device works at once; a node that may go on alone then does.
+/// Makes node `by` fence its peer with a device that succeeds immediately.
 fn fence(world: &mut World, by: usize) {
     world.faults.device_fails = 0;
     world.faults.device_ms = 1;
@@ -27,7 +28,7 @@ fn fence(world: &mut World, by: usize) {
     world.run(100);
 }
 
-/// Loses the second node; the first one goes on alone and acknowledges a write.
+/// Crashes the second node. The first node continues alone and acknowledges a write.
 fn go_on_without_the_second(world: &mut World) {
     world.crash(1);
     world.run(20);
@@ -37,7 +38,8 @@ fn go_on_without_the_second(world: &mut World) {
     assert!(world.core(0).is_sole_voter() && world.acknowledged.contains(&write));
 }
 
-/// The second node has not seen what the first one acknowledged alone. It must not go on alone.
+/// Isolates the first node and lets the second fence it. The second node lacks acknowledged writes,
+/// so it must not continue alone.
 fn lose_the_first(world: &mut World) {
     world.cut_off(0);
     world.run(20);
@@ -48,7 +50,7 @@ fn an_old_greeting_arrives(world: &mut World) {
     let (from, old) = world.last_greeting[&SECOND].clone();
     go_on_without_the_second(world);
     world.boot(1);
-    // heartbeats arrive, connections do not
+    // Keep the nodes in one view, but drop the log's messages between them.
     world.cut.extend([(1, 2), (2, 1)]);
     world.run(50);
     let bytes = world.as_read(1, from, old);
@@ -113,7 +115,7 @@ fn the_fenced_node_is_back_before_the_confirmation(world: &mut World) {
     fence(world, 1);
 }
 
-/// The first node acknowledges a write and loses its power.
+/// Makes the first node acknowledge a write and then lose power.
 fn lose_the_leader_after_a_write(world: &mut World) {
     world.write(0);
     while world.acknowledged.is_empty() {
@@ -149,8 +151,8 @@ fn a_newcomer_lacks_an_acknowledged_write(world: &mut World) {
     let removed = world.removed;
     *world = pair_with_a_learner();
     world.removed = removed;
-    // The sole voter commits the newcomer's vote and a write at once, by itself; the newcomer hears
-    // of the vote only.
+    // The only voter commits the newcomer's promotion and a write together. The newcomer receives
+    // only the promotion.
     world.together = true;
     world.withheld = Some((SECOND, world.core(0).last_index() + 2));
     let id = world.request();
@@ -189,7 +191,7 @@ fn the_only_voter_restarts_and_meets_the_outdated_node(world: &mut World) {
     lose_the_first(world);
 }
 
-/// A rule, what happens, and what the model says without the rule.
+/// A rule, a scenario, and the violation expected if the rule is disabled.
 type Story = (Rule, fn(&mut World), &'static str);
 
 #[test]

@@ -1,12 +1,15 @@
-//! The rules of a DC with a pair of nodes, one story for each: it ends well, and where the rule is
-//! removed it does not. `pair` has those of the log.
+//! One scenario for each safety rule of the DC in a two-node cluster.
+//!
+//! Each scenario must pass with its rule and fail without it. The rules of the log are tested in
+//! `pair`.
 
 use super::faults::{Alone, Faults};
 use super::records::{Model, State, Word};
 use super::rules::Rule;
 use crate::raft::event::Event;
 
-/// A pair without faults, both of whose nodes may run the resource.
+/// Returns a fault-free two-node cluster in which the resource is running and either node may host
+/// it.
 fn calm(seed: u64, removed: Option<Rule>) -> Model {
     let mut model = Model::new(seed, removed);
     model.world.faults = Faults { alone: Alone::Fenced, device_fails: 0, ..Faults::NONE };
@@ -15,7 +18,8 @@ fn calm(seed: u64, removed: Option<Rule>) -> Model {
 }
 
 impl Model {
-    /// Lets time pass until something is so, 25 seconds at most.
+    /// Runs the simulation until a condition holds, for at most 25 seconds. Returns `false` on
+    /// timeout.
     fn until(&mut self, is_so: impl Fn(&Self) -> bool) -> Result<bool, String> {
         for _ in 0..5_000 {
             if is_so(self) {
@@ -26,7 +30,7 @@ impl Model {
         Ok(false)
     }
 
-    /// Has a node leave in order.
+    /// Makes a node leave cleanly.
     fn leave(&mut self, leaver: usize) -> Result<(), String> {
         self.leaving = Some(leaver);
         for _ in 0..20_000 {
@@ -40,7 +44,7 @@ impl Model {
     }
 }
 
-/// The resource runs on a node without a vote when that is cut off.
+/// Isolates a non-voting node while the resource runs on it.
 fn the_home_is_cut_off(model: &mut Model) -> Result<(), String> {
     let (dc, home) = (0, 1);
     let only = model.world.nodes[dc].id;
@@ -79,7 +83,7 @@ fn an_old_command_arrives_again(model: &mut Model) -> Result<(), String> {
     model.step()
 }
 
-/// A DC that begins anew does not hear from the node that the resource runs on.
+/// Restarts the DC's decision state and drops all messages from the node that runs the resource.
 fn the_home_is_not_heard(model: &mut Model) -> Result<(), String> {
     assert!(model.until(|model| model.executor[1].runs)?);
     model.reigns[0] = None;
@@ -90,7 +94,7 @@ fn the_home_is_not_heard(model: &mut Model) -> Result<(), String> {
     Ok(())
 }
 
-/// The log is about to take that the leaver runs nothing, and the leaver thinks better of it.
+/// Cancels a node's leave just before its `clean` record is committed.
 fn a_leaver_changes_its_mind(model: &mut Model) -> Result<(), String> {
     let (dc, leaver) = (0, 1);
     model.leaving = Some(leaver);
@@ -104,9 +108,10 @@ fn a_leaver_changes_its_mind(model: &mut Model) -> Result<(), String> {
         model.records(dc).get(&leaver).is_some_and(|(_, state)| *state == State::Clean)
     };
     model.until(is_clean)?;
-    // it leaves all the same, and does not hear that it must stop the resource
+    // The node leaves anyway, and never receives the command to stop the resource.
     model.leaving = Some(leaver);
-    // with the rule the log may have it active again by now, and it stays
+    // With the rule enabled, the node may be recorded as active again by now, in which case it
+    // stays.
     for _ in 0..5_000 {
         if !model.world.is_up(leaver) {
             break;
@@ -129,7 +134,7 @@ fn the_only_voter_starts_again_alone(model: &mut Model) -> Result<(), String> {
     Ok(())
 }
 
-/// A rule, what happens, and what the model says without the rule.
+/// A rule, a scenario, and the violation expected if the rule is disabled.
 type Story = (Rule, fn(&mut Model) -> Result<(), String>, &'static str);
 
 #[test]
@@ -145,7 +150,7 @@ fn each_rule_of_the_dc_is_missed_where_it_is_removed() {
         (Rule::AskFirst, the_home_is_not_heard, TWICE),
     ];
     for (rule, story, expected) in stories {
-        // some stories have a race, which not every seed lets the fault win
+        // Some scenarios depend on a race, so only some seeds trigger the violation.
         let found = (7..40).find_map(|seed| {
             assert_eq!(story(&mut calm(seed, None)), Ok(()), "{rule:?} holds with seed {seed}");
             story(&mut calm(seed, Some(rule))).err().filter(|why| why.contains(expected))

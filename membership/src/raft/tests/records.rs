@@ -1,10 +1,11 @@
-//! The two-node protocol with what stands on it: node records in the log, executors that outlive their
-//! node daemons, one resource that must never run twice, fencing that is slow and fails at times, orderly
-//! leaves. The log is the shipped one; what decides here is the least that a DC must do. `record_stories`
-//! removes its rules, one at a time.
+//! A model of a two-node cluster that checks that a resource never runs twice.
 //!
-//! `RAFT_SEEDS=1000 cargo test -p membership records` runs more seeds,
-//! `RAFT_SEED=17 RAFT_TRACE=1 … -- --nocapture` replays one and prints what happened.
+//! It combines the real replicated log with a minimal DC, node records, executors that outlive
+//! their node daemons, unreliable fencing and clean leaves. `record_stories` disables its rules one
+//! at a time.
+//!
+//! `RAFT_SEEDS=1000 cargo test -p membership records` runs more seeds.
+//! `RAFT_SEED=17 RAFT_TRACE=1 … -- --nocapture` replays one seed and prints its trace.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,7 @@ use crate::raft::event::Event;
 const SEEDS: u64 = 60;
 const STEPS: u32 = 2_500;
 
-/// What an entry says of a node: its number, a boot, and a state.
+/// The bit that marks an entry as a node record, which encodes a node, a boot and a state.
 const RECORD: u64 = 1 << 63;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,17 +47,17 @@ pub(super) enum Word {
 pub(super) struct Message {
     pub(super) from: usize,
     pub(super) to: usize,
-    /// Of the node daemon that sent it, or that it answers.
+    /// The incarnation of the node daemon that sent the command, or that the response is for.
     life: u64,
     authority: (u64, u64, u64),
     pub(super) word: Word,
     pub(super) at: u64,
 }
 
-/// What one DC knows in one term.
+/// The state of one DC in one term.
 #[derive(Clone, Debug)]
 pub(super) struct Reign {
-    /// Incarnation, generation, term.
+    /// The DC's incarnation, generation and term.
     name: (u64, u64, u64),
     sequence: u64,
     heard: BTreeMap<usize, (u64, bool)>,
@@ -68,9 +69,10 @@ pub(super) struct Model {
     pub(super) world: World,
     pub(super) executor: Vec<Executor>,
     pub(super) reigns: Vec<Option<Reign>>,
-    /// The boot in which the device struck a machine last.
+    /// The boot in which each machine was last fenced.
     pub(super) struck: Vec<u64>,
-    /// Of whose boots an incarnation of a node daemon knows that they are off.
+    /// The confirmed fencings known to each node, as a map from target to the confirming
+    /// incarnation and the fenced boot.
     proven: Vec<BTreeMap<usize, (u64, u64)>>,
     pub(super) net: Vec<Message>,
     pub(super) leaving: Option<usize>,
@@ -102,7 +104,7 @@ impl Model {
         self.world.keeps(rule)
     }
 
-    /// Returns what the log of a node says of each node.
+    /// Returns the latest record for each node in the log of node `index`.
     pub(super) fn records(&self, index: usize) -> BTreeMap<usize, (u64, State)> {
         let state = self.world.nodes[index].state.iter().filter(|entry| **entry & RECORD != 0);
         state
@@ -160,7 +162,7 @@ impl Model {
                 || self
                     .world
                     .hears(self.world.nodes[message.from].id, self.world.nodes[message.to].id);
-            // what is for the executor passes through its node daemon
+            // Messages for an executor pass through its node daemon, which must be up.
             if arrives && self.world.is_up(message.to) {
                 self.take(message)?;
             }
@@ -206,7 +208,7 @@ impl Model {
         reign.sequence += 1;
         let (life, generation, term) = reign.name;
         let authority = (generation, term, reign.sequence);
-        // after anything that changes something it is asked anew how things stand
+        // Any command may change the node's state, so the DC must query the node again.
         reign.heard.remove(&to);
         reign.asked.remove(&to);
         if matches!(word, Word::Join) {
@@ -215,7 +217,7 @@ impl Model {
         self.say(Message { from, to, life, authority, word, at: 0 });
     }
 
-    /// The least that a DC must do.
+    /// Runs one step of the minimal DC logic on node `me`.
     fn decide(&mut self, me: usize) {
         if !self.world.may_decide(me) {
             self.reigns[me] = None;
@@ -263,7 +265,7 @@ impl Model {
         }
     }
 
-    /// Tells whether the log holds a record that is not committed yet, as far as this node knows.
+    /// Returns `true` if this node's log holds a node record that has not been applied yet.
     pub(super) fn has_unapplied_record(&self, me: usize) -> bool {
         let core = self.world.core(me);
         let Some(raw) = &core.raw else { return false };
@@ -273,7 +275,7 @@ impl Model {
         })
     }
 
-    /// Returns a record that the log lacks.
+    /// Returns the next node record that the DC must propose, if any.
     fn wanted(
         &self,
         me: usize,
@@ -295,7 +297,7 @@ impl Model {
         for (node, (boot, state)) in records {
             let known = self.proven[me].get(node).filter(|(of, _)| *of == life);
             let known = known.is_some_and(|(_, struck)| {
-                // a strike ends that boot and all before it
+                // Fencing ends the fenced boot and all earlier boots.
                 struck >= boot || !self.keeps(Rule::OneBoot)
             });
             if *state == State::Active && !here.contains(node) && known {
@@ -305,7 +307,7 @@ impl Model {
         None
     }
 
-    /// Has the resource run somewhere, and moves it now and then.
+    /// Starts the resource if it is stopped, and occasionally moves it.
     fn place(
         &mut self,
         me: usize,
@@ -355,7 +357,7 @@ impl Model {
             0..40 => {
                 self.world.write(index);
             }
-            // power is lost, or only the node daemon
+            // Either the whole host loses power, or only the node daemon crashes.
             40 => self.power_off(index),
             41 | 42 => self.world.crash(index),
             43..53 if !self.world.is_up(index) => self.world.boot(index),
@@ -368,8 +370,8 @@ impl Model {
         self.let_leaver_go(100);
     }
 
-    /// A leaver that is recorded clean is taken out of the voters, then its node daemon ends. That happens in
-    /// so many of a thousand calls.
+    /// With a probability of `permille`, removes a leaving node that is recorded as clean from the
+    /// voters and stops its node daemon.
     pub(super) fn let_leaver_go(&mut self, permille: u64) {
         let (Some(leaver), Some(dc)) = (self.leaving, self.world.leader()) else { return };
         let records = self.records(dc);

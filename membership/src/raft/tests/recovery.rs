@@ -1,5 +1,5 @@
-//! An operator gives up a majority that is lost for ever: of those who are left the one with the newest
-//! log goes on, and never two of them.
+//! Tests of `pcs quorum recover` after a majority is permanently lost. Only the remaining node with
+//! the newest log may continue.
 
 use model::NodeId;
 
@@ -8,8 +8,8 @@ use super::world::World;
 use crate::raft::consensus::Obstacle;
 use crate::raft::event::{Event, Licence, Objection, Rejection, RequestId};
 
-/// Five nodes of which the third and the fourth are left. The fourth lacks the last write, which was
-/// acknowledged.
+/// Returns a five-node cluster in which only nodes 3 and 4 remain. Node 4 lacks the last
+/// acknowledged write.
 fn two_of_five(seed: u64) -> (World, u64) {
     let mut world = World::new(seed, 5, true);
     world.until_whole(3_000).expect("a new cluster forms");
@@ -90,7 +90,7 @@ fn who_is_here_and_says_nothing_is_named() {
     let refused = recover(&mut world, 2);
     world.run(4_000);
     assert_eq!(objection(&world, 2, refused), Some((NodeId(4), Objection::Silent)));
-    // the operator stops it, and names it, too
+    // The operator stops the silent node and retries.
     world.crash(3);
     world.run(100);
     let done = recover(&mut world, 2);

@@ -1,4 +1,5 @@
-//! The rules of a pair with fencing. Each can be removed, and then the model must notice.
+//! The safety rules of a two-node cluster with fencing. Tests disable each rule and check that the
+//! model detects a violation.
 
 use std::collections::BTreeMap;
 
@@ -11,43 +12,44 @@ use crate::raft::consensus::Replacement;
 use crate::raft::lineage;
 use crate::raft::record::Base;
 
-/// A rule that can be removed. `World` breaks those of the log, by what it tells the cores and what it
-/// hides from them; `records` breaks those of the DC.
+/// A safety rule that a test can disable. `World` disables the log's rules by manipulating its
+/// input. `records` disables the DC's rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Rule {
-    /// 1: a message counts in the session that it was sent in.
+    /// Rule 1: A message is valid only in the session in which it was sent.
     Sessions,
-    /// 2: an outdated node gives its log up before the handshake ends.
+    /// Rule 2: An outdated node discards its log before the handshake completes.
     Lineages,
-    /// 3: the survivor has met the other node since it started.
+    /// Rule 3: The survivor must have completed a handshake with its peer since it started.
     HasMet,
-    /// 3: it has not restarted since it requested the fencing.
+    /// Rule 3: The survivor must not have restarted since it requested fencing.
     SameLife,
-    /// 4: from the request to the result it ignores the other node's handshakes.
+    /// Rule 4: The survivor ignores its peer's handshakes while fencing is pending.
     Condemned,
-    /// 5: it keeps all of its log, also what was not committed.
+    /// Rule 5: The survivor keeps its whole log, including uncommitted entries.
     WholeLog,
-    /// 5: it is the only voter when that is on disk, not before.
+    /// Rule 5: The survivor becomes the only voter only after that change is on disk.
     OnDisk,
-    /// 6: a newcomer may go on alone only after the marker.
+    /// Rule 6: A newly added voter may continue alone only after it has applied the licence marker.
     Marker,
-    /// 7: a leader acts after it has applied an entry of its own term.
+    /// Rule 7: A leader acts only after it has applied an entry of its own term.
     OwnTerm,
-    /// 7: a leader acts after it has applied every record in its log.
+    /// Rule 7: A leader acts only after it has applied every node record in its log.
     NoneUnapplied,
-    /// 8: a sole voter that starts replays its log first.
+    /// Rule 8: A node that is the only voter replays its log when it starts.
     Replay,
-    /// 8: it has the other node fenced only if resources may run there.
+    /// Rule 8: A node that is the only voter fences its peer only if resources may be running
+    /// there.
     FenceIfActive,
-    /// Nothing is started while an absent node's record says that it may run there.
+    /// No resource is started while an absent node is recorded as active.
     AbsentAreOff,
-    /// `active` is committed before the first start on a boot.
+    /// A node's `active` record is committed before the first resource starts in that boot.
     ActiveFirst,
-    /// An executor refuses what comes under a lower authority than the highest seen.
+    /// An executor rejects commands with a lower authority than the highest it has seen.
     Authority,
-    /// A confirmed fencing proves something of the boot that was struck only.
+    /// A confirmed fencing applies only to the boot that was fenced.
     OneBoot,
-    /// A member is asked what it runs before anything is started.
+    /// The DC queries each member's resources before it starts any.
     AskFirst,
 }
 
@@ -56,7 +58,7 @@ impl World {
         self.removed != Some(rule)
     }
 
-    /// Tells whether a node may decide as DC.
+    /// Returns `true` if a node may act as DC.
     pub(super) fn may_decide(&self, index: usize) -> bool {
         let node = &self.nodes[index];
         let leadership = node.leadership;
@@ -65,7 +67,7 @@ impl World {
         node.core.is_some() && leads
     }
 
-    /// Returns what a node makes of a packet.
+    /// Returns the packet to deliver to a node, rewritten if needed to bypass the disabled rule.
     pub(super) fn as_read(&mut self, index: usize, from: NodeId, bytes: Vec<u8>) -> Vec<u8> {
         let removed = self.removed;
         match (&mut self.nodes[index].core, removed) {
@@ -75,7 +77,7 @@ impl World {
         }
     }
 
-    /// Has a survivor believe that it may go on alone, as far as the removed rule would forbid it.
+    /// Modifies a survivor's state to bypass the disabled rule before it continues alone.
     pub(super) fn pretend_licence(&mut self, index: usize) {
         let (other, removed) = (self.nodes[1 - index].id, self.removed);
         let Some(core) = &mut self.nodes[index].core else { return };
@@ -97,13 +99,14 @@ impl World {
         }
     }
 
-    /// Returns the batch that makes a node the only voter, while that is not on disk.
+    /// Returns the sequence number of the pending batch that makes a node the only voter.
     pub(super) fn batch_of_going_alone(&self, index: usize) -> Option<u64> {
         let replacing = self.nodes[index].core.as_ref()?.replacing.as_ref()?;
         matches!(replacing.kind, Replacement::Forced { .. }).then_some(replacing.seq)
     }
 
-    /// Returns what a node starts from.
+    /// Returns the on-disk state that a node starts from. If `Rule::Replay` is disabled, the commit
+    /// index is reset to the snapshot.
     pub(super) fn as_found(&self, index: usize) -> Option<Base> {
         let mut disk = self.nodes[index].disk.clone();
         if !self.keeps(Rule::Replay)
@@ -115,14 +118,14 @@ impl World {
         disk
     }
 
-    /// Notes what must never be, whatever happens.
+    /// Records a safety violation.
     pub(super) fn violated(&mut self, what: impl Into<String>) {
         let what = what.into();
         self.note(|| format!("VIOLATED: {what}"));
         self.violation.get_or_insert(what);
     }
 
-    /// Checks a node that decides: it knows all that was ever acknowledged.
+    /// Checks that a node acting as DC has all acknowledged writes.
     pub(super) fn check_decider(&mut self, index: usize) {
         let (id, missing) = (self.nodes[index].id, self.missing_at(index));
         if !missing.is_empty() {
@@ -130,8 +133,8 @@ impl World {
         }
     }
 
-    /// Checks a node that goes on alone by a fencing: it has all that was ever acknowledged, and no other
-    /// made the same generation.
+    /// Checks that a node that continues alone after fencing has all acknowledged writes, and that
+    /// no other node created the same generation.
     pub(super) fn check_survivor(&mut self, index: usize) {
         let (id, missing) = (self.nodes[index].id, self.missing_at(index));
         if !missing.is_empty() {

@@ -1,4 +1,4 @@
-//! Stories: one situation each, told step by step.
+//! Scenario tests of the replicated log.
 
 use model::NodeId;
 
@@ -52,7 +52,7 @@ fn unmarked_empty_stores_are_born_once_the_whole_nodelist_is_here() {
 fn a_node_that_starts_again_during_the_birth_keeps_no_cluster_from_forming() {
     let mut hard = 0;
     for seed in 1..=5_000 {
-        // the hard case is rare, so the search goes on until it has come
+        // The difficult case is rare, so keep trying seeds until it has occurred.
         if seed > 300 && hard > 0 {
             break;
         }
@@ -85,7 +85,7 @@ fn a_write_is_applied_everywhere_and_acknowledged_once() {
 #[test]
 fn survivors_elect_within_milliseconds_of_the_second_detection() {
     let mut world = whole(3);
-    // Node 2 notices at once, node 3 300 ms later.
+    // Node 2 detects the loss immediately, and node 3 detects it 300 ms later.
     world.crash(0);
     let lost = world.now;
     let late = world.nodes[2].take_next_view();
@@ -103,7 +103,7 @@ fn survivors_elect_within_milliseconds_of_the_second_detection() {
 fn survivors_that_campaign_at_once_split_the_votes_for_a_moment_only() {
     let mut world = whole(3);
     world.crash(0);
-    // Node 3, which lets node 2 go first for 20 ms, notices that much earlier.
+    // Node 3 detects the loss 20 ms before node 2, which cancels out its election delay.
     let lost = world.now;
     let views = [1, 2].map(|index| world.nodes[index].take_next_view());
     let [second, third] = views;
@@ -223,7 +223,7 @@ fn an_operator_may_let_a_node_go_on_that_has_not_met_the_other() {
 fn an_orderly_leave_makes_the_other_the_sole_voter_and_the_leaver_comes_back() {
     let mut world = whole(2);
     assert_eq!(world.leader(), Some(0));
-    // The leader leaves: it hands over first, then the new one removes it.
+    // The leaving leader first transfers leadership. The new leader then removes it.
     let first = world.request();
     world.tell(0, Event::Leave { id: first, node: NodeId(1) });
     world.run(300);
@@ -246,7 +246,7 @@ fn an_orderly_leave_makes_the_other_the_sole_voter_and_the_leaver_comes_back() {
     let write = world.write(1);
     world.run(200);
     assert_eq!(world.acknowledged, [write]);
-    // The survivor reboots alone and serves.
+    // The survivor must become leader after rebooting alone.
     world.crash(1);
     world.boot(1);
     world.run(500);
@@ -343,7 +343,7 @@ fn a_wiped_voter_does_not_vote_by_name() {
     world.crash(0);
     world.boot(2);
     world.run(3_000);
-    // Nodes 2 and 3 would be a majority by name.
+    // Nodes 2 and 3 would form a majority, but node 3 has lost its log.
     assert_eq!(world.leader(), None);
     world.boot(0);
     world.until_whole(5_000).expect("taken in anew");
@@ -381,7 +381,7 @@ fn the_only_node_that_still_has_the_log_takes_the_others_in() {
     assert!(world.nodes.iter().all(|node| node.state == [write]));
 }
 
-/// Has the disk of a node be busy for some time before it writes what comes next.
+/// Blocks a node's disk for `took` milliseconds before its next write.
 fn keep_disk_busy(world: &mut World, index: usize, took: u64) {
     let core = world.nodes[index].core.as_mut().expect("it runs");
     core.seq += 1;
@@ -425,7 +425,7 @@ fn a_large_entry_may_take_a_disk_its_time_and_the_leader_stays() {
     let core = world.nodes[0].core.as_mut().expect("it runs");
     let seq = core.seq + 1;
     let (since, messages) = (core.now, Vec::new());
-    // What raft numbers 0 is nothing it waits for.
+    // Raft does not wait for a batch with `Ready` number 0.
     core.in_flight.push_back(InFlight { seq, number: 0, messages, since });
     core.note_large_write(12 << 20);
     world.run(2_000);
@@ -504,7 +504,7 @@ fn a_failed_write_ends_this_nodes_part_and_the_others_go_on() {
     let id = world.request();
     world.tell(0, Event::Propose { id, data: vec![0; 8] });
     assert!(matches!(world.nodes[0].rejected[0].1, Rejection::Refused(_)));
-    // Its heartbeats go on, so it stays in the view: it has told who is to lead instead.
+    // The failed leader stays in the view, so this works only because it notified a successor.
     world.run(300);
     assert!(world.leader().is_some_and(|leader| leader != 0));
 }
@@ -541,7 +541,7 @@ fn who_says_nothing_for_two_tokens_and_is_in_the_view_is_only_late() {
     world.cut.clear();
     world.run(300);
     assert_eq!((world.leader(), world.core(0).authority()), (Some(leader), authority));
-    // longer than a loop may hang: it is of no use to the others
+    // Keep the leader unreachable for longer than `STUCK_MS`, so that the others replace it.
     world.cut.extend([(1, 2), (1, 3), (2, 1), (3, 1)]);
     world.run(7_000);
     assert!(!world.nodes[leader].leadership.is_leader);
@@ -572,7 +572,7 @@ fn a_long_log_is_cut_and_survives_a_restart() {
     assert!(world.missing_at(0).is_empty());
 }
 
-/// Takes a pair's node 2 out and in again, up to where it is a learner that has everything.
+/// Returns a two-node cluster in which node 2 has left and rejoined as a fully caught-up learner.
 pub(super) fn pair_with_a_learner() -> World {
     let mut world = whole(2);
     let id = world.request();
@@ -638,7 +638,7 @@ fn going_alone_is_nothing_until_it_is_on_disk() {
     assert!(!world.nodes[1].leadership.is_leader);
     let disk = world.nodes[1].disk.clone();
     world.crash(1);
-    // The batch is one frame: it did not arrive, or it arrived as a whole.
+    // The batch is one frame, so it is written either completely or not at all.
     world.nodes[1].disk = disk;
     world.faults.fsync_ms = 0;
     world.boot(1);
@@ -700,7 +700,7 @@ fn a_sole_voter_shows_all_it_has_as_soon_as_it_starts() {
     world.run(200);
     world.crash(1);
     let write = world.write(0);
-    // On disk, but nobody was told yet that it is committed.
+    // The write reaches the disk but is not yet known to be committed.
     world.arrive(0);
     world.crash(0);
     assert!(world.acknowledged.is_empty());
@@ -720,7 +720,7 @@ fn a_sole_voter_that_forgot_that_it_is_one_is_told_by_its_peer_and_does_not_give
     while world.core(other).generation().0 < 2 {
         world.step();
     }
-    // the leader loses its power; that the change was committed had not reached its disk
+    // The leader loses power before the change's commit index reaches its disk.
     world.crash(leader);
     let hard = world.nodes[leader].disk.as_mut().and_then(|disk| disk.hard.as_mut()).unwrap();
     hard.commit -= 1;
@@ -730,6 +730,6 @@ fn a_sole_voter_that_forgot_that_it_is_one_is_told_by_its_peer_and_does_not_give
     assert_eq!(world.nodes[leader].resets, 0, "nobody else has what it has");
     assert!(world.nodes[leader].leadership.acting);
     assert_eq!(world.nodes[leader].state, [write]);
-    // who left and is still here is taken in again after a while
+    // A node that left but is still present is added again after a while.
     world.until_whole(20_000).expect("a pair again");
 }

@@ -1,5 +1,7 @@
-//! Nodes with a disk that loses what was not synced, wires that lose, delay, double and reorder,
-//! and a detector that tells each node a little later what is true.
+//! A simulated cluster for testing the replicated log.
+//!
+//! Disks lose unsynced data. The network drops, delays, duplicates and reorders packets. Membership
+//! views reach each node after a delay.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -44,7 +46,7 @@ pub(super) struct Node {
     pub(super) incarnation: u64,
     pub(super) marked: bool,
     pub(super) batches: VecDeque<Batch>,
-    /// The state machine: every write in order.
+    /// The replicated state: all applied writes in order.
     pub(super) state: Vec<u64>,
     pub(super) leadership: Leadership,
     pub(super) view: View,
@@ -60,7 +62,7 @@ pub(super) struct Node {
 }
 
 impl Node {
-    /// Keeps back what the detector would tell.
+    /// Takes the pending membership view so that the test can deliver it later.
     pub(super) fn take_next_view(&mut self) -> View {
         let kept = self.view.clone();
         self.next_view.take().map_or(kept, |(_, view)| view)
@@ -78,24 +80,24 @@ pub(super) struct World {
     pub(super) nodes: Vec<Node>,
     net: Vec<Packet>,
     pub(super) fencings: Vec<Fencing>,
-    /// Whom the device has turned off, and to whom it has confirmed that, until somebody looks.
+    /// The nodes that the fence device has powered off since the model last checked.
     pub(super) struck: Vec<usize>,
     pub(super) confirmed: Vec<usize>,
-    /// A rule that does not hold here.
+    /// The disabled safety rule, if any.
     pub(super) removed: Option<Rule>,
-    /// What must never be and was, the first of it.
+    /// The first safety violation, if any.
     pub(super) violation: Option<String>,
-    /// Who made each generation by going alone.
+    /// The node that created each generation by continuing alone.
     pub(super) makers: BTreeMap<u64, NodeId>,
-    /// The disk tells of all batches that are done at once.
+    /// `true` if the disk reports all completed batches in a single event.
     pub(super) together: bool,
-    /// A node that gets no entries from this index on.
+    /// A node and the index from which entries sent to it are dropped.
     pub(super) withheld: Option<(NodeId, u64)>,
-    /// The last packet with entries for each node.
+    /// The last packet with entries sent to each node.
     pub(super) last_append: BTreeMap<NodeId, (NodeId, Vec<u8>)>,
-    /// And the last greeting.
+    /// The last greeting sent to each node.
     pub(super) last_greeting: BTreeMap<NodeId, (NodeId, Vec<u8>)>,
-    /// Pairs (from, to) that hear nothing.
+    /// The directions that drop all packets, as `(from, to)`.
     pub(super) cut: BTreeSet<(u32, u32)>,
     pub(super) acknowledged: Vec<u64>,
     pub(super) leaders: BTreeMap<(u64, u64, u64), NodeId>,
@@ -202,7 +204,7 @@ impl World {
         self.look_around();
     }
 
-    /// Power goes: of what waits for the disk a random first part arrives.
+    /// Simulates a power loss. A random prefix of the pending batches reaches the disk.
     pub(super) fn crash(&mut self, index: usize) {
         let survive = self.chance.place(self.nodes[index].batches.len() + 1);
         let node = &mut self.nodes[index];
@@ -230,7 +232,7 @@ impl World {
         up(from) && up(to) && !self.cut.contains(&(from.0, to.0))
     }
 
-    /// Works out what each node's view should be and tells it after the detector's time.
+    /// Computes each node's membership view and schedules its delivery after the detection delay.
     pub(super) fn look_around(&mut self) {
         self.views += 1;
         for index in 0..self.nodes.len() {
@@ -349,7 +351,8 @@ impl World {
 
     fn lead(&mut self, index: usize, leadership: Leadership) {
         let id = self.nodes[index].id;
-        // Two halves of an unlicensed pair are two generations of one number.
+        // Without fencing, both nodes can create a generation with the same number, so include the
+        // salt.
         let salt = self.core(index).lineage().last().map_or(0, |a| a.salt);
         let key = (leadership.generation.0, salt, leadership.term.0);
         let known = *self.leaders.entry(key).or_insert(id);
@@ -384,7 +387,7 @@ impl World {
         }
     }
 
-    /// What waits for a node's disk arrives there, and the node does not hear of it.
+    /// Writes a node's pending batches to its disk without notifying the node.
     pub(super) fn arrive(&mut self, index: usize) {
         let node = &mut self.nodes[index];
         for batch in std::mem::take(&mut node.batches) {
@@ -392,7 +395,7 @@ impl World {
         }
     }
 
-    /// Takes what a node has just sent off the wire and tells what it is.
+    /// Removes the packets that a node has just sent from the network and returns their types.
     pub(super) fn answers(&mut self, index: usize) -> Vec<String> {
         let from = self.nodes[index].id;
         let now = self.now;
@@ -405,7 +408,7 @@ impl World {
         sent.iter().map(kind).collect()
     }
 
-    /// Five milliseconds pass.
+    /// Advances the simulation by five milliseconds.
     pub(super) fn step(&mut self) {
         self.now += 5;
         for index in 0..self.nodes.len() {
@@ -435,7 +438,7 @@ impl World {
     fn step_node(&mut self, index: usize) {
         let now = self.now;
         while self.nodes[index].batches.front().is_some_and(|batch| batch.at <= now) {
-            // The disk tells of several batches at once, or of each.
+            // The disk reports completed batches either together or one at a time.
             let all = self.together || self.chance.permille(300);
             let node = &mut self.nodes[index];
             let mut done = None;
@@ -468,7 +471,7 @@ impl World {
             self.want_to_go_alone(index);
         }
         if let Some((at, data)) = self.nodes[index].unanswered.take() {
-            // The state machine answers at once or a while later.
+            // The snapshot is delivered either immediately or after a delay.
             if self.chance.permille(300) {
                 self.nodes[index].unanswered = Some((at, data));
             } else {
@@ -493,7 +496,7 @@ impl World {
         RequestId(self.next_request)
     }
 
-    /// Proposes an entry that is no write.
+    /// Proposes an entry that is not tracked as a write.
     pub(super) fn propose(&mut self, index: usize, entry: u64) {
         let id = self.request();
         self.tell(index, Event::Propose { id, data: entry.to_be_bytes().to_vec() });
@@ -527,7 +530,8 @@ impl World {
         leaders.next().is_none().then(|| leader.id.0 as usize - 1)
     }
 
-    /// Tells whether all are up, of one lineage, all voters, with one state and one leader.
+    /// Returns `true` if all nodes are up, are voters, and agree on the lineage, the state and the
+    /// leader.
     pub(super) fn is_whole(&self) -> bool {
         let Some(leader) = self.leader() else { return false };
         let first = self.core(leader);
@@ -542,7 +546,8 @@ impl World {
         })
     }
 
-    /// Runs until everything is whole; tells what is not after `ms`.
+    /// Runs until `is_whole` holds and returns the elapsed time. After `ms` milliseconds, returns
+    /// an error that describes each node.
     pub(super) fn until_whole(&mut self, ms: u64) -> Result<u64, String> {
         let start = self.now;
         while self.now < start + ms {

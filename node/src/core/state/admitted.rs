@@ -1,18 +1,19 @@
-//! The view as the controller sees it.
+//! The membership view as the controller sees it.
 
 use model::{Member, NodeId, Safeguard, View};
 
-/// The members that may get resources.
+/// The members that may run resources.
 ///
-/// A node that joins while it is being fenced is left out until the fencing has ended. If the agent hits it, the
-/// controller has never seen that boot and has no reason to fence it again.
+/// A node that joins while it is being fenced is excluded until the fencing ends. If the agent then
+/// resets it, the controller has never seen that boot and has no reason to fence it again.
 #[derive(Debug, Default)]
 pub(in crate::core) struct Admitted {
     view: View,
 }
 
 impl Admitted {
-    /// Returns `view` without the nodes that have joined while they are being fenced. This node is always in it.
+    /// Returns `view` without the nodes that joined while being fenced. The local node is never
+    /// removed.
     pub(in crate::core) fn filter(
         &self,
         mut view: View,
@@ -30,7 +31,7 @@ impl Admitted {
         view
     }
 
-    /// Stores the view that the controller is told. Returns `false` if it has not changed.
+    /// Stores the view sent to the controller. Returns `true` if it has changed.
     pub(in crate::core) fn replace(&mut self, view: &View) -> bool {
         std::mem::replace(&mut self.view, view.clone()) != *view
     }

@@ -1,58 +1,59 @@
-//! When the survivor of a pair goes on alone, and why it could not.
+//! The state of a two-node cluster's survivor that continues as the only voter.
 
 use std::sync::Arc;
 
 use cib::Element;
 use model::Monotonic;
 
-/// Between two attempts to go on alone that were refused.
+/// The delay before a rejected attempt to continue alone is retried.
 const RETRY_MS: u64 = 500;
 
-/// Whether this node goes on without the other one of its pair.
+/// Tracks this node's attempts to continue without the other node of a two-node cluster.
 #[derive(Debug, Default)]
 pub(in crate::core) struct GoingAlone {
     at: Option<Monotonic>,
-    /// Why it could not, as said last.
+    /// The reason why the last attempt was rejected.
     why_not: Option<String>,
-    /// The other node was confirmed off by a fence device; holds until it is seen.
+    /// `true` if the other node was fenced and has not been seen since.
     other_is_fenced: bool,
-    /// Whether the heartbeats were told that there is nobody to wait for.
+    /// `true` if the membership layer has been notified that this node is the only voter.
     told_sole_voter: bool,
-    /// The heartbeats were told that this node holds the tie breaker.
+    /// `true` if the membership layer has been notified that this node holds the tie breaker.
     holds_tie_breaker: bool,
-    /// The configuration when this node began to go on alone.
+    /// The CIB at the time when this node started to run alone.
     before: Option<Arc<Element>>,
 }
 
 impl GoingAlone {
-    /// This node goes on alone from now on, with this configuration.
+    /// Records the CIB with which this node starts to run alone.
     pub(in crate::core) fn begin(&mut self, document: Arc<Element>) {
         self.before = Some(document);
     }
 
-    /// Tells whether this node may have changed the configuration while it went on alone.
+    /// Returns `true` if this node may have changed the configuration while running alone.
     pub(in crate::core) fn has_changed(&self, document: &Element) -> bool {
         let configuration = ["configuration"];
         let before = self.before.as_ref().and_then(|before| before.at(&configuration));
         before.is_none() || before != document.at(&configuration)
     }
 
-    /// Plans anew, since the view or the other node's state has changed: none = not at all.
+    /// Schedules the next attempt to continue alone, or cancels it if `at` is `None`.
     pub(in crate::core) fn plan(&mut self, at: Option<Monotonic>) {
         (self.at, self.why_not) = (at, None);
     }
 
-    /// Tells, once, that it is time to go on alone.
+    /// Returns `true` and clears the schedule if an attempt is due.
     pub(in crate::core) fn take_due(&mut self, now: Monotonic) -> bool {
         self.at.take_if(|at| *at <= now).is_some()
     }
 
-    /// Tries again after a while.
+    /// Schedules another attempt after a short delay.
     pub(in crate::core) fn retry(&mut self, now: Monotonic) {
         self.at = Some(now + RETRY_MS);
     }
 
-    /// Notes why it could not; false if that was said: it is tried twice a second.
+    /// Records the reason for a rejection. Returns `true` if it is a new reason, so that retries do
+    /// not repeat the warning.
     pub(in crate::core) fn refused(&mut self, why: &str) -> bool {
         self.why_not.replace(why.to_owned()).as_deref() != Some(why)
     }
@@ -61,12 +62,12 @@ impl GoingAlone {
         self.why_not.as_deref()
     }
 
-    /// The other node is confirmed off.
+    /// Records that the other node is confirmed off.
     pub(in crate::core) fn other_was_fenced(&mut self) {
         self.other_is_fenced = true;
     }
 
-    /// The other node is here.
+    /// Records that the other node is a member again.
     pub(in crate::core) fn other_is_seen(&mut self) {
         self.other_is_fenced = false;
     }
@@ -75,13 +76,14 @@ impl GoingAlone {
         self.other_is_fenced
     }
 
-    /// Takes whether this node is the only voter; returns whether the heartbeats must hear that now.
+    /// Records whether this node is the only voter. Returns `true` if it has just become the only
+    /// voter.
     pub(in crate::core) fn note_sole_voter(&mut self, is_sole_voter: bool) -> bool {
         let told = std::mem::replace(&mut self.told_sole_voter, is_sole_voter);
         is_sole_voter && !told
     }
 
-    /// Notes whether this node holds the tie breaker. Returns `true` if that is a change.
+    /// Records whether this node holds the tie breaker. Returns `true` if the value changed.
     pub(in crate::core) fn note_tie_breaker(&mut self, holds: bool) -> bool {
         std::mem::replace(&mut self.holds_tie_breaker, holds) != holds
     }

@@ -1,12 +1,12 @@
-//! The copy of this node's transient attributes that outlives its node daemon.
+//! A saved copy of this node's transient attributes that survives a restart of the node daemon.
 //!
-//! A restarted node daemon normally gets its attributes back from the other members. A node that is alone would lose
-//! its promotion scores, and demote its resources.
+//! A restarted daemon normally gets its attributes back from the other members. Without the copy, a
+//! node that is alone would lose its promotion scores and demote its resources.
 
 use crmd::core::attributes::{AttributeChange, Attributes};
 use model::{BootId, Monotonic, NodeId};
 
-/// The shortest time between two copies. Some agents change their attributes all the time.
+/// The minimum interval between saves, because some agents change their attributes constantly.
 const PAUSE_MS: u64 = 100;
 
 /// Decides when a new copy is written.
@@ -20,7 +20,7 @@ pub(in crate::core) struct KeptAttributes {
 }
 
 impl KeptAttributes {
-    /// Returns the attributes of a copy that belong to this boot.
+    /// Parses a saved copy and returns the attributes that belong to `boot`.
     pub(in crate::core) fn read(text: &str, boot: BootId) -> Vec<AttributeChange> {
         let mut all: Vec<AttributeChange> = serde_json::from_str(text).unwrap_or_default();
         all.retain(|change| change.boot == Some(boot));

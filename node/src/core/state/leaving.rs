@@ -1,4 +1,4 @@
-//! Who leaves: this node, and, where it decides, the others.
+//! The state of graceful shutdowns: this node's own and, on the DC, those of the other nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,28 +6,33 @@ use model::{Monotonic, NodeId, View};
 
 use crate::core::message::ToolId;
 
-/// Between two attempts to tell the DC, or to hand over.
+/// The interval between attempts to send a leave request or transfer leadership.
 const RETRY_MS: u64 = 300;
 
-/// How long those who were all asked to leave wait, drained, for one who does not ask.
+/// The time that drained nodes in a cluster-wide shutdown wait for a member that has not sent a
+/// leave request.
 const STRAGGLER_MS: u64 = 10_000;
 
-/// Who leaves, on both sides.
+/// Tracks this node's shutdown and, on the DC, the leave requests of all nodes.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Leaving {
-    /// This node's own wish.
+    /// This node's own shutdown, if one is in progress.
     mine: Option<Wish>,
-    /// As DC: who asked, and whether everybody was asked.
+    /// On the DC: the nodes that requested to leave. The value is `true` for a cluster-wide
+    /// shutdown.
     asked: BTreeMap<NodeId, bool>,
-    /// As DC: who is drained.
+    /// On the DC: the leaving nodes whose resources have all stopped.
     drained: BTreeSet<NodeId>,
-    /// As DC: who is drained, and the log had no time for it.
+    /// On the DC: the drained nodes whose departure was deferred because the replicated log was
+    /// busy.
     put_off: BTreeSet<NodeId>,
-    /// As DC: who was let go.
+    /// On the DC: the nodes that have permission to leave.
     released: BTreeSet<NodeId>,
-    /// As DC: since when all who asked are drained, and somebody else has not asked.
+    /// On the DC: the time since which a cluster-wide shutdown has waited only for members that
+    /// sent no leave request.
     straggling: Option<Monotonic>,
-    /// The view that the group holds, while this node has counted itself out of it.
+    /// The real membership view, saved while this node treats itself as a one-node partition in
+    /// order to leave.
     counted_out_of: Option<View>,
 }
 
@@ -36,15 +41,15 @@ struct Wish {
     all: bool,
     since: Monotonic,
     tools: Vec<ToolId>,
-    /// When to tell the DC (again).
+    /// The time at which to send or resend the leave request.
     tell_at: Monotonic,
-    /// The DC that was told.
+    /// The DC that received the last leave request.
     told: Option<NodeId>,
-    /// A hand-over is under way, to whom.
+    /// The target of the leadership transfer in progress.
     handing_over: Option<NodeId>,
-    /// Who did not take over.
+    /// The nodes to which a leadership transfer has failed.
     unfit: BTreeSet<NodeId>,
-    /// Since when there is nobody to tell.
+    /// The time since which there has been no DC to send the leave request to.
     helpless: Option<Monotonic>,
     done: bool,
 }
@@ -65,26 +70,27 @@ impl Wish {
     }
 }
 
-/// This node's own wish.
+/// Methods for this node's own shutdown.
 impl Leaving {
-    /// Tells whether this node wants to leave.
+    /// Returns `true` if this node's shutdown has been requested.
     pub(in crate::core) fn is_wished(&self) -> bool {
         self.mine.is_some()
     }
 
-    /// This node wants to leave.
+    /// Starts this node's shutdown.
     pub(in crate::core) fn wish(&mut self, now: Monotonic) {
         self.mine.get_or_insert_with(|| Wish::new(now));
     }
 
-    /// A tool wants this node to leave, and is answered when it may go; with `all`, every node was asked.
+    /// Starts this node's shutdown for a tool, which gets its response when the node may leave.
+    /// `all` marks a cluster-wide shutdown.
     pub(in crate::core) fn wish_for_tool(&mut self, now: Monotonic, tool: ToolId, all: bool) {
         let wish = self.mine.get_or_insert_with(|| Wish::new(now));
         wish.all |= all;
         wish.tools.push(tool);
     }
 
-    /// Returns for how long this node has wanted to leave, if there is a step to do now.
+    /// Returns the milliseconds since the shutdown started if a step is due, and `None` otherwise.
     pub(in crate::core) fn due(&self, now: Monotonic, dc: Option<NodeId>) -> Option<u64> {
         let wish = self.mine.as_ref()?;
         let waits = wish.tell_at > now && wish.told == dc;
@@ -92,7 +98,7 @@ impl Leaving {
         is_due.then(|| now.since(wish.since))
     }
 
-    /// Notes that a step is done now; returns whether every node was asked to leave.
+    /// Records a shutdown step and schedules the next. Returns `true` for a cluster-wide shutdown.
     pub(in crate::core) fn step(&mut self, now: Monotonic, dc: Option<NodeId>) -> bool {
         let Some(wish) = &mut self.mine else { return false };
         if dc.is_some() {
@@ -102,21 +108,22 @@ impl Leaving {
         wish.all
     }
 
-    /// Notes that a DC is told; telling the same one again is harmless and heals a lost message.
+    /// Records that the leave request was sent to `dc`. Resending it is harmless and recovers from
+    /// a lost message.
     pub(in crate::core) fn tell(&mut self, dc: NodeId) {
         if let Some(wish) = &mut self.mine {
             wish.told = Some(dc);
         }
     }
 
-    /// Notes that another node is to lead before this one leaves.
+    /// Records the start of a leadership transfer to `to`.
     pub(in crate::core) fn hand_over(&mut self, to: NodeId) {
         if let Some(wish) = &mut self.mine {
             wish.handing_over = Some(to);
         }
     }
 
-    /// The hand-over came to an end; who refused it, or did not take over in time, is not asked
+    /// Records the end of a leadership transfer. A node that refused or timed out is not tried
     /// again.
     pub(in crate::core) fn hand_over_ended(&mut self, refused: bool) {
         if let Some(wish) = &mut self.mine
@@ -127,37 +134,39 @@ impl Leaving {
         }
     }
 
-    /// Tells whether a node may lead after this one.
+    /// Returns `true` if `node` is a candidate for the next leader.
     pub(in crate::core) fn may_succeed(&self, node: NodeId) -> bool {
         let is_unfit = self.mine.as_ref().is_some_and(|wish| wish.unfit.contains(&node));
         !self.asked.contains_key(&node) && !is_unfit
     }
 
-    /// Returns for how long there has been nobody to tell.
+    /// Returns the time that this node has waited without a DC, starting the timer if necessary.
     pub(in crate::core) fn helpless_ms(&mut self, now: Monotonic) -> u64 {
         self.mine.as_mut().map_or(0, |wish| now.since(*wish.helpless.get_or_insert(now)))
     }
 
-    /// There is somebody to tell, or soon will be.
+    /// Resets the timer for waiting without a DC.
     pub(in crate::core) fn is_not_helpless(&mut self) {
         if let Some(wish) = &mut self.mine {
             wish.helpless = None;
         }
     }
 
-    /// This node counts itself out of a view; false if it has done so.
+    /// Saves the real view before this node withdraws from it. Returns `false` if this node has
+    /// already withdrawn.
     pub(in crate::core) fn count_out(&mut self, of: &View) -> bool {
         let first = self.counted_out_of.is_none();
         self.counted_out_of.get_or_insert_with(|| of.clone());
         first
     }
 
-    /// Returns the view that this node has counted itself out of; it counts itself in again.
+    /// Ends this node's withdrawal and returns the saved view, if there is one.
     pub(in crate::core) fn count_in(&mut self) -> Option<View> {
         self.counted_out_of.take()
     }
 
-    /// Notes that this node may go; returns the tools that are to be answered, once.
+    /// Marks the shutdown as complete. The first call returns the tools that are waiting for a
+    /// response.
     pub(in crate::core) fn finish(&mut self) -> Option<Vec<ToolId>> {
         let wish = self.mine.as_mut().filter(|wish| !wish.done)?;
         wish.done = true;
@@ -165,30 +174,32 @@ impl Leaving {
     }
 }
 
-/// What a node that decides knows of those who leave.
+/// Methods with which the DC tracks leaving nodes.
 impl Leaving {
-    /// A node asks to leave; false if it has done so.
+    /// Records a node's leave request. Returns `false` if it is a repeat.
     pub(in crate::core) fn ask(&mut self, node: NodeId, all: bool) -> bool {
         self.asked.insert(node, all).is_none()
     }
 
-    /// Nothing runs on a node any more; returns whether it waits for the others.
+    /// Marks a node as drained. Returns `true` if it must wait for the others in a cluster-wide
+    /// shutdown.
     pub(in crate::core) fn drain(&mut self, node: NodeId) -> bool {
         self.drained.insert(node);
         self.asked.get(&node).copied().unwrap_or_default()
     }
 
-    /// The log had no time for a drained node, which asks again soon.
+    /// Defers a drained node's departure until its next request, because the replicated log is
+    /// busy.
     pub(in crate::core) fn put_off(&mut self, node: NodeId) {
         self.put_off.insert(node);
     }
 
-    /// Tells, once, that the log is to be asked again for a node.
+    /// Clears a node's deferred mark and returns `true` if it was set.
     pub(in crate::core) fn was_put_off(&mut self, node: NodeId) -> bool {
         self.put_off.remove(&node)
     }
 
-    /// Lets a node go.
+    /// Records that a node has permission to leave.
     pub(in crate::core) fn release(&mut self, node: NodeId) {
         self.released.insert(node);
     }
@@ -201,7 +212,7 @@ impl Leaving {
         !self.released.is_empty()
     }
 
-    /// Tells whether every member was asked to leave, and nothing runs there any more.
+    /// Returns `true` if every member is part of a cluster-wide shutdown and is drained.
     pub(in crate::core) fn all_drained(&self, view: &View) -> bool {
         let is_ready = |node: &NodeId| {
             self.asked.get(node).copied().unwrap_or_default() && self.drained.contains(node)
@@ -209,8 +220,11 @@ impl Leaving {
         view.members.keys().all(is_ready)
     }
 
-    /// Everybody was asked to leave, and somebody who is here has not passed that on. The others do not
-    /// wait for it for ever: returns who leaves alone now. This node, as one of several, hands over first.
+    /// Converts a cluster-wide shutdown into individual departures once it has waited too long for
+    /// a member's request.
+    ///
+    /// Returns the nodes that leave now. The local node is not included, because it must transfer
+    /// leadership first.
     pub(in crate::core) fn take_drained(&mut self, now: Monotonic, me: NodeId) -> Vec<NodeId> {
         let mut with_all: Vec<NodeId> =
             self.asked.iter().filter(|(_, all)| **all).map(|(node, _)| *node).collect();
@@ -232,20 +246,21 @@ impl Leaving {
         with_all
     }
 
-    /// The log does not let a node go yet: it asks again.
+    /// Discards a node's leave request after the replicated log rejected it. The node will retry.
     pub(in crate::core) fn refuse(&mut self, node: NodeId) {
         self.asked.remove(&node);
         self.drained.remove(&node);
         self.put_off.remove(&node);
     }
 
-    /// A node's daemon has started again: what its former incarnation asked is void.
+    /// Discards all leave state of a node whose daemon has restarted.
     pub(in crate::core) fn forget(&mut self, node: NodeId) {
         self.refuse(node);
         self.released.remove(&node);
     }
 
-    /// A node is not here any more, or another node decides: what was asked is asked again.
+    /// Discards the leave state of nodes outside `view`, or of all nodes if this node is no longer
+    /// DC or coordinator. The nodes will resend their requests.
     pub(in crate::core) fn forget_absent(&mut self, view: &View, decides: bool, me: NodeId) {
         let here = |node: &NodeId| decides && view.members.contains_key(node);
         self.asked.retain(|node, _| here(node));

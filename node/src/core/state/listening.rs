@@ -1,11 +1,14 @@
-//! The time after a standstill in which this node does not judge the others.
+//! The grace period after a local stall, during which this node takes no action against missing
+//! peers.
 
 use model::{Monotonic, Safeguard};
 
-/// Tracks whether this node must listen to its peers before it fences one or goes on without it.
+/// Tracks the grace period in which this node waits for heartbeats before it fences a peer or
+/// continues without it.
 #[derive(Debug)]
 pub(in crate::core) struct Listening {
-    /// The time of the last input. Ticks arrive several times a token, so a longer gap is a standstill.
+    /// The time of the last input. Ticks arrive several times per token timeout, so a longer gap
+    /// indicates a stall.
     last_input: Option<Monotonic>,
     until: Monotonic,
 }
@@ -15,7 +18,8 @@ impl Listening {
         Self { last_input: None, until: Monotonic(0) }
     }
 
-    /// Records an input, and begins to listen if the loop has stood still for a token before it.
+    /// Records an input, and starts or extends the grace period if the event loop stalled for a
+    /// token timeout.
     pub(in crate::core) fn note_input(&mut self, now: Monotonic, token_ms: u64) {
         let last = self.last_input.replace(now).unwrap_or(now);
         let gap_ms = now.since(last);
@@ -23,21 +27,22 @@ impl Listening {
             return;
         }
         if self.is_active(last) {
-            // The time that was spent listening counts, or a node that stutters would never fence.
+            // Extend only by the stall instead of restarting. Otherwise a node that stalls
+            // repeatedly would never fence.
             self.until = self.until + gap_ms;
         } else {
             self.begin(now, token_ms);
         }
     }
 
-    /// Listens for `ms` milliseconds, unless this node is listening already.
+    /// Starts a grace period of `ms` milliseconds, unless one is already active.
     pub(in crate::core) fn begin(&mut self, now: Monotonic, ms: u64) {
         if !self.is_active(now) && Safeguard::PausedNodeListens.is_enabled() {
             self.until = now + ms;
         }
     }
 
-    /// Listens for at least `ms` milliseconds from now.
+    /// Extends the grace period to at least `ms` milliseconds from now.
     pub(in crate::core) fn extend(&mut self, now: Monotonic, ms: u64) {
         if Safeguard::PausedNodeListens.is_enabled() {
             self.until = self.until.max(now + ms);

@@ -1,15 +1,15 @@
-//! What this node decides, and who decides otherwise.
+//! This node's current role and the last known DC.
 
 use crmd::core::interface::Duty;
 use model::{Generation, NodeId, Term};
 
-/// What this node decides; the controller was told it.
+/// The role (DC, coordinator or member) that was last reported to the controller.
 #[derive(Debug, Default)]
 pub(in crate::core) struct Mandate {
     duty: Duty,
-    /// The generation and term of the log that made it the DC.
+    /// The raft generation and term in which this node became the DC.
     log: Option<(Generation, Term)>,
-    /// Who decided when this node last looked.
+    /// The DC or coordinator at the last check.
     last_dc: Option<NodeId>,
 }
 
@@ -18,19 +18,19 @@ impl Mandate {
         self.duty
     }
 
-    /// Tells whether this term of the log has made this node the DC.
+    /// Returns `true` if this node became the DC in the given generation and term.
     pub(in crate::core) fn is_of(&self, log: (Generation, Term)) -> bool {
         self.log == Some(log)
     }
 
-    /// Takes what this node decides from now on; false if nothing changed.
+    /// Sets this node's role. Returns `true` if the role or term changed.
     pub(in crate::core) fn change(&mut self, duty: Duty, log: Option<(Generation, Term)>) -> bool {
         let changed = (duty, log) != (self.duty, self.log);
         (self.duty, self.log) = (duty, log);
         changed
     }
 
-    /// Takes who decides now; false if nothing changed.
+    /// Records the current DC. Returns `true` if it changed.
     pub(in crate::core) fn note_dc(&mut self, dc: Option<NodeId>) -> bool {
         std::mem::replace(&mut self.last_dc, dc) != dc
     }

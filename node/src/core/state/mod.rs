@@ -1,5 +1,4 @@
-//! What the node daemon keeps beside its parts, each in a type that owns its fields. No file here
-//! imports the node daemon.
+//! State types of the node daemon, each with private fields. No module here depends on `NodeCore`.
 
 mod admitted;
 mod going_alone;

@@ -1,53 +1,54 @@
-//! This node's executor: what it has reported, and whom it obeys.
+//! The state of the local executor: its unacknowledged reports and the DC that controls it.
 
 use std::collections::BTreeMap;
 
 use model::{Authority, ExecutorCommand, ExecutorReport, Generation, NodeId, Term};
 
-/// Results of this node's executor that may wait for a DC. Each is one per resource and operation at
-/// most; the executor keeps them all, so what is dropped here comes back with the next join.
+/// The maximum number of cached results that the DC has not acknowledged. The executor keeps the
+/// latest result of every operation, so the next join recovers any that are dropped.
 const UNACKNOWLEDGED_MAX: usize = 16_384;
 
-/// What this node knows of its executor.
+/// The node daemon's view of its local executor.
 #[derive(Debug, Default)]
 pub(in crate::core) struct OwnExecutor {
     /// Results that the DC has not acknowledged.
     unacknowledged: BTreeMap<u64, ExecutorReport>,
-    /// The last result that alerts were told of: results are repeated.
+    /// The number of the last report checked for alerts, so that resent reports trigger none.
     alerted: u64,
-    /// The DC must hear that it is there (again), and could not be told yet.
+    /// `true` if the DC still has to be notified that the executor has connected.
     is_news: bool,
-    /// The command to give way, if this node's log is void and no DC of the other log has joined the
-    /// executor since.
+    /// The `GiveWay` command, kept from the time this node's log is superseded until a DC of the
+    /// winning log joins the executor.
     gives_way: Option<ExecutorCommand>,
-    /// This node had gone on alone with the log that is void.
+    /// `true` if this node ran resources alone under the superseded log.
     has_served_alone: bool,
-    /// Who commanded it last, under the highest authority: the DC of a node that takes no part in the
-    /// log any more.
+    /// The node that joined the executor with the highest authority. If the local log has stopped,
+    /// this node is taken as the DC.
     dc: Option<(Authority, NodeId)>,
-    /// The highest under which it was commanded; a node without a log hears of terms only so.
+    /// The highest generation and term of any join. A node whose log has stopped learns of new
+    /// terms only from this.
     obeyed: (Generation, Term),
 }
 
 impl OwnExecutor {
-    /// It is there (again). What it told in a former incarnation has numbers that would now stand for something
-    /// else, and it tells again whatever it still wants acknowledged.
+    /// Resets the report state after the executor has reconnected. A new executor reuses report
+    /// numbers, and any executor resends its unacknowledged reports.
     pub(in crate::core) fn restarted(&mut self) {
         self.unacknowledged.clear();
         self.alerted = 0;
     }
 
-    /// The DC must hear that it is there.
+    /// Marks that the DC must be notified of the executor.
     pub(in crate::core) fn announce(&mut self) {
         self.is_news = true;
     }
 
-    /// Tells, once, that the DC must hear that it is there.
+    /// Clears the pending announcement and returns `true` if there was one.
     pub(in crate::core) fn take_announcement(&mut self) -> bool {
         std::mem::take(&mut self.is_news)
     }
 
-    /// A node that decides has it join.
+    /// Records a join command from node `from`.
     pub(in crate::core) fn join(&mut self, authority: Authority, from: NodeId) {
         self.obeyed = self.obeyed.max((authority.generation, authority.term));
         if self.dc.is_none_or(|(highest, _)| highest <= authority) {
@@ -55,7 +56,8 @@ impl OwnExecutor {
         }
     }
 
-    /// It has answered the join of a node that decides.
+    /// Records the executor's response to a join. A response to the latest join completes a pending
+    /// `GiveWay`.
     pub(in crate::core) fn joined(&mut self, authority: Authority) {
         let is_latest = self.dc.is_some_and(|(heard, _)| heard <= authority);
         if is_latest {
@@ -63,12 +65,12 @@ impl OwnExecutor {
         }
     }
 
-    /// Returns who commanded it last.
+    /// Returns the node that joined the executor with the highest authority.
     pub(in crate::core) fn dc(&self) -> Option<NodeId> {
         self.dc.map(|(_, dc)| dc)
     }
 
-    /// Who commanded it last does not decide any more.
+    /// Clears the recorded DC after it has stepped down.
     pub(in crate::core) fn forget_dc(&mut self) {
         self.dc = None;
     }
@@ -77,15 +79,17 @@ impl OwnExecutor {
         self.obeyed
     }
 
-    /// Records that this node's log is void, and returns the command for the executor. With
-    /// `keeps_resources` it stops nothing: the winner stops what runs twice.
+    /// Records that this node's log is superseded and returns the command for the executor.
+    ///
+    /// With `keeps_resources`, the executor stops nothing, and the winner stops the resources that
+    /// run on both nodes.
     pub(in crate::core) fn give_way(
         &mut self,
         winner: NodeId,
         keeps_resources: bool,
         has_served_alone: bool,
     ) -> ExecutorCommand {
-        // the winner may have joined the executor already
+        // The winner may already have joined the executor.
         let keeps_authority = self.dc() == Some(winner);
         let command =
             ExecutorCommand::GiveWay { keeps_authority, only: keeps_resources.then(Vec::new) };
@@ -96,7 +100,7 @@ impl OwnExecutor {
         command
     }
 
-    /// Returns the command to give way, if an executor that connects must hear it.
+    /// Returns the pending `GiveWay` command, which must be resent to a reconnecting executor.
     pub(in crate::core) fn gives_way(&self) -> Option<ExecutorCommand> {
         self.gives_way.clone()
     }
@@ -105,9 +109,11 @@ impl OwnExecutor {
         self.has_served_alone
     }
 
-    /// Notes that it refused the present DC in favour of `highest`, and returns the command that drops that authority.
+    /// Returns a command that resets the executor's authority after it rejected the current DC in
+    /// favour of `highest`.
     ///
-    /// That applies while it gives way: the authority was stored under the void log, before this daemon started.
+    /// This applies only while a `GiveWay` is pending. In that case `highest` was stored under the
+    /// superseded log, before this daemon started.
     pub(in crate::core) fn drop_stale_authority(
         &mut self,
         highest: Authority,
@@ -119,14 +125,14 @@ impl OwnExecutor {
         if is_stale && std::mem::take(keeps_authority) { self.gives_way() } else { None }
     }
 
-    /// Tells, once, that alerts have not heard of a result.
+    /// Marks a report number as checked for alerts. Returns `true` if it is new.
     pub(in crate::core) fn is_unheard(&mut self, result: u64) -> bool {
         let is_new = result > self.alerted;
         self.alerted = self.alerted.max(result);
         is_new
     }
 
-    /// Keeps a result until the DC has acknowledged it.
+    /// Caches a result until the DC acknowledges it.
     pub(in crate::core) fn keep(&mut self, number: u64, result: ExecutorReport) {
         self.unacknowledged.insert(number, result);
         if self.unacknowledged.len() > UNACKNOWLEDGED_MAX {
@@ -134,7 +140,7 @@ impl OwnExecutor {
         }
     }
 
-    /// The DC has all results up to this one.
+    /// Discards the cached results up to and including report number `through`.
     pub(in crate::core) fn acknowledged(&mut self, through: u64) {
         self.unacknowledged.retain(|number, _| *number > through);
     }

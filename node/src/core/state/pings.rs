@@ -4,36 +4,38 @@ use std::collections::BTreeMap;
 
 use model::{Incarnation, Monotonic, NodeId, View};
 
-/// The time between two pings.
 const PING_INTERVAL_MS: u64 = 3_000;
 
-/// A process that misses three pings does not respond.
+/// The time after which a process counts as unresponsive: three missed pings.
 const RESPONSE_TIMEOUT_MS: u64 = 10_000;
 
-/// A process that does not respond for this long has failed.
+/// The time after which an unresponsive process counts as failed.
 pub(in crate::core) const FAILURE_TIMEOUT_MS: u64 = 30_000;
 
-/// A node daemon that starts sends heartbeats for up to this long before it has read its log and responds.
+/// The extra time allowed for a starting node daemon, which sends heartbeats before it has read its
+/// log and can respond.
 const STARTUP_MS: u64 = 60_000;
 
-/// A member that responds to pings must tell a new DC its history within this time. An executor that gives way to
-/// another log answers only after its stops.
+/// The time within which a responsive member must send its operation history to a new DC. It is
+/// long because an executor under `GiveWay` responds only after its stops.
 const JOIN_TIMEOUT_MS: u64 = 180_000;
 
-/// A longer gap between two ticks is a pause of this node, which is not the fault of another process.
+/// The maximum time counted between two ticks. A longer gap is a stall of this node and must not
+/// count against other processes.
 const TICK_GAP_MAX_MS: u64 = 500;
 
-/// A peer's times, on the clock of [`Pings`].
+/// The ping state of one peer. Times are on the clock of [`Pings`].
 #[derive(Debug)]
 struct Peer {
     incarnation: Incarnation,
-    /// The last response; before the first one, the arrival of the member.
+    /// The time of the last response, or of the member's arrival if it has not responded yet.
     responded_at: u64,
-    /// Any message shows that its node daemon has read its log.
+    /// `true` if any message has arrived from the peer, which shows that its daemon has finished
+    /// reading its log.
     has_started: bool,
 }
 
-/// The responses to pings, timed by a clock that stops while this node is paused.
+/// Tracks ping responses with a clock that stops while this node is stalled.
 #[derive(Debug, Default)]
 pub(in crate::core) struct Pings {
     clock_ms: u64,
@@ -42,13 +44,15 @@ pub(in crate::core) struct Pings {
     executor_responded_at: u64,
     executor_restarted_at: u64,
     peers: BTreeMap<NodeId, Peer>,
-    /// The last round in which most members did not respond, so that this node may have been the faulty one.
+    /// The time of the last ping round without a responsive majority, in which this node may have
+    /// been the faulty one.
     isolated_at: u64,
-    /// A message of any other member has arrived since this node daemon started.
+    /// `true` if a message from any other member has arrived since this daemon started.
     has_had_message: bool,
-    /// The time in which there were other members since the last message. Restarts of a peer do not reset it.
+    /// The time since the last message, counted only while there are other members. A peer's
+    /// restart does not reset it.
     without_message_ms: u64,
-    /// The members whose history the DC waits for, and since when.
+    /// The members whose operation history the DC is waiting for, with the start of each wait.
     unjoined_since: BTreeMap<NodeId, u64>,
 }
 
@@ -71,7 +75,7 @@ impl Pings {
         is_due
     }
 
-    /// Follows a new view. A restarted node daemon is a new peer.
+    /// Updates the peers from a new view. A restarted node daemon counts as a new peer.
     pub(in crate::core) fn set_members(&mut self, view: &View, me: NodeId) {
         self.peers.retain(|node, peer| {
             view.members.get(node).is_some_and(|member| member.incarnation == peer.incarnation)
@@ -108,7 +112,8 @@ impl Pings {
         self.since(self.executor_responded_at) >= FAILURE_TIMEOUT_MS
     }
 
-    /// Returns `true`, once per timeout, while the executor does not respond.
+    /// Returns `true` if the unresponsive executor should be restarted now, at most once per
+    /// response timeout.
     pub(in crate::core) fn take_executor_restart(&mut self) -> bool {
         let last = self.executor_responded_at.max(self.executor_restarted_at);
         let is_due = self.since(last) >= RESPONSE_TIMEOUT_MS;
@@ -132,15 +137,19 @@ impl Pings {
         })
     }
 
-    /// Returns `true` if a member is unreachable, and this node has had a working connection in this boot. A node that
-    /// has never had one could have the same fault after each reboot. `has_joined` covers earlier incarnations.
+    /// Returns `true` if a member is unreachable although this node has had a working connection in
+    /// this boot.
+    ///
+    /// A node that never had one is excluded, because it could have the same fault after every
+    /// reboot. `has_joined` is `true` if an earlier incarnation had a connection.
     pub(in crate::core) fn has_lost_connection(&self, has_joined: bool) -> bool {
         let is_silent = !self.peers.is_empty() && self.without_message_ms >= FAILURE_TIMEOUT_MS;
         (has_joined || self.has_had_message)
             && (is_silent || self.peers.keys().any(|node| self.is_unreachable(*node)))
     }
 
-    /// Notes the members whose history the DC waits for. Returns those that have missed their deadline.
+    /// Tracks the members whose operation history the DC is waiting for. Returns those that have
+    /// missed the deadline.
     pub(in crate::core) fn overdue_joins(&mut self, unjoined: &[NodeId]) -> Vec<NodeId> {
         self.unjoined_since.retain(|node, _| unjoined.contains(node));
         for node in unjoined {
@@ -151,7 +160,8 @@ impl Pings {
         overdue.map(|(node, _)| *node).collect()
     }
 
-    /// Returns `true` if most members, this one included, have responded for as long as a late member needs to fail.
+    /// Returns `true` if this node has reached a majority for long enough to blame an unreachable
+    /// member rather than itself.
     pub(in crate::core) fn may_judge(&self) -> bool {
         self.since(self.isolated_at) >= FAILURE_TIMEOUT_MS - RESPONSE_TIMEOUT_MS
     }

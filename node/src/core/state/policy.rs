@@ -1,18 +1,19 @@
-//! What the node daemon obeys in the committed configuration.
+//! The cluster properties that the node daemon itself uses.
 
 use crmd::core::options::Options;
 use model::ExecutorPolicy;
 
-/// The options that concern this node whoever decides.
+/// The cluster properties that apply on every node, not only on the DC.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct Policy {
-    /// `stonith-enabled`.
+    /// The value of `stonith-enabled`.
     pub(in crate::core) fencing: bool,
-    /// How many agents executors run at once.
+    /// The limits on concurrently running agents.
     pub(in crate::core) executor_limits: ExecutorPolicy,
-    /// Whether a side without quorum acts as if it had one.
+    /// `true` if a partition without quorum acts as if it had quorum.
     pub(in crate::core) ignores_quorum: bool,
-    /// Whether a side without quorum keeps its resources while the others may start them, too.
+    /// `true` if a partition without quorum keeps running resources that the other nodes may also
+    /// start.
     pub(in crate::core) serves_without_quorum: bool,
 }
 
@@ -30,7 +31,8 @@ impl Default for Policy {
 impl From<&Options> for Policy {
     fn from(options: &Options) -> Self {
         let ignores_quorum = options.ignores_quorum();
-        // who freezes keeps what it runs, and without fencing the others start that as well
+        // A frozen partition keeps its resources, and without fencing the other nodes start them as
+        // well.
         let freezes = options.no_quorum_policy == "freeze" && !options.fencing;
         Self {
             fencing: options.fencing,

@@ -1,21 +1,21 @@
-//! What waits until a quorum has said that this node still leads.
+//! Work that waits until a quorum confirms that this node is still the leader.
 
 use crmd::core::Event;
 use model::NodeId;
 
 use crate::core::message::{Ask, Asker};
 
-/// Events for the controller, and questions.
+/// The postponed controller events and requests.
 #[derive(Debug, Default)]
 pub(in crate::core) struct Postponed {
-    /// In this order.
+    /// The controller events in order of arrival.
     events: Vec<Event>,
-    /// Who asks what, and on which node.
+    /// The requests, each with its requester and originating node.
     questions: Vec<(Asker, Ask, NodeId)>,
 }
 
 impl Postponed {
-    /// Has an event wait.
+    /// Postpones a controller event.
     pub(in crate::core) fn keep(&mut self, event: Event) {
         self.events.push(event);
     }
@@ -28,12 +28,12 @@ impl Postponed {
         std::mem::take(&mut self.events)
     }
 
-    /// Has a question wait.
+    /// Postpones a request.
     pub(in crate::core) fn ask_later(&mut self, asker: Asker, what: Ask, from: NodeId) {
         self.questions.push((asker, what, from));
     }
 
-    /// Tells whether a question of somebody waits.
+    /// Returns `true` if a request from `requester` is postponed.
     pub(in crate::core) fn is_awaited_by(&self, asker: &Asker) -> bool {
         self.questions.iter().any(|(waiting, ..)| waiting == asker)
     }

@@ -1,4 +1,5 @@
-//! Who waits for an answer: tools here for the DC's, and other nodes for this node's.
+//! Tracks requests that local tools have forwarded to the DC, and this node's responses to other
+//! nodes.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -6,21 +7,22 @@ use model::{Monotonic, NodeId};
 
 use crate::core::message::{Action, Ask, Asker, Outcome, ToolId};
 
-/// Answers that are told again when a link comes back: a few seconds' worth of a busy script.
+/// The number of responses cached for resending after a reconnection. It covers a few seconds of a
+/// busy script.
 const ANSWERS_MAX: usize = 1024;
 
-/// How long after the time limit a node still waits for the DC's answer to `WaitIdle`.
+/// The extra time after its timeout that a forwarded `WaitIdle` waits for the DC's response.
 const IDLE_GRACE_MS: u64 = 2_000;
 
-/// Open questions, and the last answers.
+/// The pending tool requests and the most recent responses.
 #[derive(Debug)]
 pub(in crate::core) struct Questions {
-    /// What this node's tools asked of another node, by our number.
+    /// The requests that local tools have forwarded to another node, by request ID.
     forwarded: BTreeMap<u64, Forwarded>,
     last: u64,
-    /// Requests that are answered when no transition is in progress, with their deadlines.
+    /// The `WaitIdle` requests handled on this node, with their deadlines.
     idle_waiters: Vec<(Asker, Monotonic)>,
-    /// As DC: what other nodes were answered last.
+    /// On the DC: the most recent responses to other nodes.
     answered: VecDeque<(NodeId, u64, Outcome)>,
     /// The highest log index that the current DC has reported as applied in a response.
     dc_applied: u64,
@@ -30,12 +32,13 @@ pub(in crate::core) struct Questions {
 struct Forwarded {
     tool: ToolId,
     what: Ask,
-    /// When an answer comes from here, if none comes from the DC.
+    /// The deadline of a `WaitIdle` request, or `None` for any other request.
     until: Option<Monotonic>,
 }
 
 impl Questions {
-    /// Nobody waits yet; `salt` is another number in each incarnation of the node daemon.
+    /// Creates an empty set. Request IDs start after `salt`, which must differ in each incarnation
+    /// of the daemon.
     pub(in crate::core) fn new(salt: u64) -> Self {
         Self {
             forwarded: BTreeMap::new(),
@@ -54,13 +57,13 @@ impl Questions {
         self.dc_applied
     }
 
-    /// Returns the number of the next question.
+    /// Allocates a request ID.
     pub(in crate::core) fn number(&mut self) -> u64 {
         self.last = self.last.wrapping_add(1);
         self.last
     }
 
-    /// Notes a question that a tool asks of the DC; returns its number.
+    /// Records a tool's request to the DC and returns its ID.
     pub(in crate::core) fn forward(
         &mut self,
         tool: ToolId,
@@ -72,23 +75,24 @@ impl Questions {
         number
     }
 
-    /// Returns the questions that the DC has not answered.
+    /// Returns the forwarded requests that have no response yet.
     pub(in crate::core) fn forwarded(&self) -> impl Iterator<Item = (u64, &Ask)> {
         self.forwarded.iter().map(|(id, asked)| (*id, &asked.what))
     }
 
-    /// Takes a question that was answered; returns the tool that asked it.
+    /// Removes a forwarded request and returns the tool that sent it.
     pub(in crate::core) fn take_forwarded(&mut self, id: u64) -> Option<ToolId> {
         self.forwarded.remove(&id).map(|asked| asked.tool)
     }
 
-    /// Takes the questions whose time is over, with some patience for an answer that is on its way.
+    /// Removes the forwarded requests whose deadline and grace period have passed, and returns
+    /// their tools.
     pub(in crate::core) fn take_late(&mut self, now: Monotonic) -> Vec<ToolId> {
         let is_late = |asked: &Forwarded| asked.until.is_some_and(|at| at + IDLE_GRACE_MS <= now);
         self.take(is_late).into_iter().map(|asked| asked.tool).collect()
     }
 
-    /// Takes those questions out of which `which` holds.
+    /// Removes and returns the forwarded requests that match the predicate.
     fn take(&mut self, which: impl Fn(&Forwarded) -> bool) -> Vec<Forwarded> {
         let all = std::mem::take(&mut self.forwarded);
         let (taken, kept): (BTreeMap<_, _>, _) = all.into_iter().partition(|(_, f)| which(f));
@@ -96,8 +100,10 @@ impl Questions {
         taken.into_values().collect()
     }
 
-    /// Another node decides, or none. Returns the tools whose questions cannot be asked again, since
-    /// nobody knows what came of them. The others have the time left that remains to them.
+    /// Handles a change or loss of the DC. Returns the tools whose requests cannot be resent
+    /// because their outcome is unknown.
+    ///
+    /// `WaitIdle` requests stay pending with their remaining timeout.
     pub(in crate::core) fn dc_changed(&mut self, now: Monotonic) -> Vec<ToolId> {
         self.dc_applied = 0;
         let lost = self.take(|asked| asked.until.is_none());
@@ -107,20 +113,20 @@ impl Questions {
         lost.into_iter().map(|asked| asked.tool).collect()
     }
 
-    /// Has somebody wait until no transition is in progress.
+    /// Registers a request that waits until no transition is in progress.
     pub(in crate::core) fn wait_idle(&mut self, asker: Asker, until: Monotonic) {
         self.idle_waiters.push((asker, until));
     }
 
-    /// This node decides: what its tools waited for elsewhere they wait for here.
+    /// Takes over the forwarded `WaitIdle` requests after this node has become DC or coordinator.
     pub(in crate::core) fn wait_here(&mut self) {
         for asked in self.take(|asked| asked.until.is_some()) {
             self.wait_idle(Asker::Tool(asked.tool), asked.until.unwrap_or_default());
         }
     }
 
-    /// This node does not decide any more: its own tools wait for the word of who does. Returns what is
-    /// to be asked there.
+    /// Converts local tools' `WaitIdle` requests to forwarded ones after this node has stepped
+    /// down. Returns the requests to send to the DC.
     pub(in crate::core) fn wait_elsewhere(&mut self, now: Monotonic) -> Vec<(u64, Ask)> {
         let mut asked = Vec::new();
         for (asker, until) in std::mem::take(&mut self.idle_waiters) {
@@ -134,30 +140,30 @@ impl Questions {
         asked
     }
 
-    /// Tells whether somebody waits here until no transition is in progress.
+    /// Returns `true` if any `WaitIdle` request is waiting on this node.
     pub(in crate::core) fn has_idle_waiters(&self) -> bool {
         !self.idle_waiters.is_empty()
     }
 
-    /// Takes those who are answered now: all where nothing is in progress, else those whose time is
-    /// over.
+    /// Removes the `WaitIdle` requests that are due for a response: all if `idle` is set, otherwise
+    /// the expired ones.
     pub(in crate::core) fn take_idle_waiters(&mut self, idle: bool, now: Monotonic) -> Vec<Asker> {
         let ended = self.idle_waiters.extract_if(.., |(_, until)| idle || *until <= now);
         ended.map(|(asker, _)| asker).collect()
     }
 
-    /// Tells whether somebody waits here until no transition is in progress.
+    /// Returns `true` if `requester` has a `WaitIdle` request waiting on this node.
     pub(in crate::core) fn is_idle_waiter(&self, asker: &Asker) -> bool {
         self.idle_waiters.iter().any(|(waiter, _)| waiter == asker)
     }
 
-    /// A tool is gone: nobody is told.
+    /// Discards the requests of a tool that has disconnected.
     pub(in crate::core) fn forget_tool(&mut self, tool: ToolId) {
         self.forwarded.retain(|_, asked| asked.tool != tool);
         self.idle_waiters.retain(|(asker, _)| *asker != Asker::Tool(tool));
     }
 
-    /// Nodes are gone: they cannot be answered.
+    /// Discards the waiting requests and cached responses of lost nodes.
     pub(in crate::core) fn forget_nodes(&mut self, lost: &[NodeId]) {
         self.idle_waiters.retain(|(asker, _)| match asker {
             Asker::Peer { node, .. } => !lost.contains(node),
@@ -166,7 +172,7 @@ impl Questions {
         self.answered.retain(|(node, ..)| !lost.contains(node));
     }
 
-    /// Remembers an answer to another node: it may get lost with the link.
+    /// Caches a response to another node for resending after a link failure.
     pub(in crate::core) fn remember_answer(&mut self, node: NodeId, id: u64, outcome: Outcome) {
         self.answered.push_back((node, id, outcome));
         if self.answered.len() > ANSWERS_MAX {
@@ -174,7 +180,7 @@ impl Questions {
         }
     }
 
-    /// Returns the last answers to a node.
+    /// Returns the cached responses for a node.
     pub(in crate::core) fn answers(&self, to: NodeId) -> impl Iterator<Item = (u64, &Outcome)> {
         let answers = self.answered.iter().filter(move |(node, ..)| *node == to);
         answers.map(|(_, id, outcome)| (*id, outcome))

@@ -1,4 +1,4 @@
-//! What this node has asked of the log, and what for.
+//! Tracks this node's pending requests to the replicated log.
 
 use std::collections::BTreeMap;
 
@@ -7,38 +7,37 @@ use model::NodeId;
 
 use crate::core::message::{Asker, Outcome, ToolId};
 
-/// What a log request is for.
+/// The purpose of a pending request to the replicated log.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::core) enum Pending {
-    /// A change of the configuration; the outcome is told when it is committed.
-    /// So are those who asked for what this change, or one before it, brings already.
-    /// The digest names what was proposed.
+    /// A configuration change, identified by `digest`. Once it is committed, responses go to
+    /// `requester` and to the no-op requests in `also` that depend on it.
     Change { asker: Asker, outcome: Outcome, also: Vec<(Asker, Outcome)>, digest: String },
-    /// A node record of the controller's.
+    /// A node record proposed by the controller.
     Record,
-    /// Leaving in order, see `leave`.
+    /// A node's graceful departure.
     Leave(NodeId),
-    /// Handing over before leaving.
+    /// A leadership transfer before this node leaves.
     HandOver,
-    /// A pair's survivor goes on alone.
+    /// An automatic attempt by the survivor of a two-node cluster to continue alone.
     GoAlone,
-    /// An operator wants this node to go on without the others.
+    /// An operator's request that this node continue without the missing nodes.
     GoOn(Wanted),
 }
 
-/// Who wants this node to go on alone.
+/// An operator's request to continue without the missing nodes.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::core) struct Wanted {
     pub(in crate::core) tool: ToolId,
-    /// The name of the tool, for the history of fencings.
+    /// The tool's name, for the fencing history.
     pub(in crate::core) client: String,
-    /// Nodes that the operator says are off.
+    /// The nodes that the operator has confirmed off.
     pub(in crate::core) lost: Vec<NodeId>,
-    /// Their votes are expected no more.
+    /// `true` if the lost nodes' votes are removed from the expected votes.
     pub(in crate::core) for_ever: bool,
 }
 
-/// The open requests.
+/// The pending requests to the replicated log.
 #[derive(Debug, Default)]
 pub(in crate::core) struct Requests {
     open: BTreeMap<RequestId, Pending>,
@@ -46,7 +45,7 @@ pub(in crate::core) struct Requests {
 }
 
 impl Requests {
-    /// Notes a request; returns its number.
+    /// Registers a request and returns its ID.
     pub(in crate::core) fn open(&mut self, pending: Pending) -> RequestId {
         self.last += 1;
         let id = RequestId(self.last);
@@ -54,7 +53,7 @@ impl Requests {
         id
     }
 
-    /// Takes a request that has ended.
+    /// Removes a finished request.
     pub(in crate::core) fn take(&mut self, id: RequestId) -> Option<Pending> {
         self.open.remove(&id)
     }
@@ -63,7 +62,7 @@ impl Requests {
         self.open.keys().copied().collect()
     }
 
-    /// Returns who else is answered with the last change that is under way.
+    /// Returns the list of extra responses to send when the latest pending change is committed.
     pub(in crate::core) fn waiting_for_last_change(
         &mut self,
     ) -> Option<&mut Vec<(Asker, Outcome)>> {
@@ -77,7 +76,7 @@ impl Requests {
         })
     }
 
-    /// Tells whether somebody waits for a change that is under way.
+    /// Returns `true` if `requester` is waiting for a pending change.
     pub(in crate::core) fn is_awaited_by(&self, asker: &Asker) -> bool {
         self.open.values().any(|pending| match pending {
             Pending::Change { asker: first, also, .. } => {
@@ -91,7 +90,7 @@ impl Requests {
         })
     }
 
-    /// Returns the request of a pair's survivor to go on alone.
+    /// Returns the pending `GoAlone` request, if there is one.
     pub(in crate::core) fn going_alone(&mut self) -> Option<&mut Pending> {
         self.open.values_mut().find(|pending| **pending == Pending::GoAlone)
     }

@@ -1,56 +1,56 @@
-//! The end of this node's part in the log, and what it knows since then of who leads.
+//! The state of a node that has stopped participating in the replicated log.
 
 use model::Monotonic;
 
-/// How often another node is asked.
+/// The interval between leader checks.
 const ASK_MS: u64 = 1_000;
 
-/// How long a node waits where the log's voters are here and elect nobody: an election may yet succeed.
+/// The time to wait for an election when enough voters are present but there is no leader.
 pub(in crate::core) const LEADERLESS_MS: u64 = 10_000;
 
-/// Whether this node takes part in the log.
+/// Tracks whether this node's replicated log has stopped, and the leader checks since then.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct StoppedLog {
-    /// Why it takes no part any more.
+    /// The reason why the log stopped, or `None` while it is running.
     reason: Option<String>,
-    /// The question to another node that is under way, and since when.
+    /// The request ID and send time of the last leader check.
     asked: Option<(u64, Monotonic)>,
-    /// Since when the other one says that it is well and that nobody decides.
+    /// The time since which the healthy peer has reported that there is no DC.
     leaderless: Option<Monotonic>,
 }
 
 impl StoppedLog {
-    /// Ends this node's part; false if it had ended.
+    /// Marks the log as stopped. Returns `false` if it was already stopped.
     pub(in crate::core) fn stop(&mut self, reason: &str) -> bool {
         self.reason.replace(reason.to_owned()).is_none()
     }
 
-    /// Returns why this node takes no part in the log any more.
+    /// Returns the reason why the log stopped, if it has.
     pub(in crate::core) fn reason(&self) -> Option<&str> {
         self.reason.as_deref()
     }
 
-    /// Tells whether the other node has waited for a leader for long enough.
+    /// Returns `true` if the peer has been without a leader for `LEADERLESS_MS`.
     pub(in crate::core) fn is_over(&self, now: Monotonic) -> bool {
         self.leaderless.is_some_and(|since| now.since(since) >= LEADERLESS_MS)
     }
 
-    /// Tells whether it is time to ask (again).
+    /// Returns `true` if the next leader check is due.
     pub(in crate::core) fn may_ask(&self, now: Monotonic) -> bool {
         self.asked.is_none_or(|(_, at)| now.since(at) >= ASK_MS)
     }
 
-    /// Notes a question.
+    /// Records that a leader check was sent.
     pub(in crate::core) fn ask(&mut self, now: Monotonic, id: u64) {
         self.asked = Some((id, now));
     }
 
-    /// Tells whether this is the number of the question.
+    /// Returns `true` if `id` is the request ID of the last leader check.
     pub(in crate::core) fn has_asked(&self, id: u64) -> bool {
         self.asked.is_some_and(|(asked, _)| asked == id)
     }
 
-    /// Notes whether the other node, which is well, has nobody who decides.
+    /// Records whether the peer is healthy but has no DC.
     pub(in crate::core) fn note_leaderless(&mut self, now: Monotonic, leaderless: bool) {
         self.leaderless = leaderless.then(|| self.leaderless.unwrap_or(now));
     }

@@ -1,18 +1,19 @@
-//! Fencings that alerts were told of.
+//! Tracks the fencings for which alerts have been sent.
 
 use std::collections::BTreeSet;
 
 use stonithd::core::FencingId;
 
-/// So many are remembered.
+/// The maximum number of fencings remembered.
 const TOLD_MAX: usize = 1_000;
 
-/// The fencings, each with whether it was done: one that was given up too early may be done after all.
+/// The fencing results that have triggered alerts. The flag is `true` for success, because a
+/// fencing reported as failed may still succeed later.
 #[derive(Debug, Default)]
 pub(in crate::core) struct ToldFencings(BTreeSet<(FencingId, bool)>);
 
 impl ToldFencings {
-    /// Tells, once, that a fencing has ended in this way.
+    /// Records a fencing result. Returns `true` if it is new.
     pub(in crate::core) fn is_news(&mut self, id: FencingId, is_done: bool) -> bool {
         let is_new = self.0.insert((id, is_done));
         if self.0.len() > TOLD_MAX {

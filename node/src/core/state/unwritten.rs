@@ -1,4 +1,4 @@
-//! Decisions that were made without quorum and are not written yet.
+//! Standby and maintenance decisions that were made without quorum and are not in the CIB yet.
 
 use std::sync::Arc;
 
@@ -7,21 +7,21 @@ use model::Monotonic;
 
 use crate::core::decisions::Decisions;
 
-/// Between two attempts of the DC to write them.
+/// The interval between the DC's attempts to write the decisions.
 const WRITE_AGAIN_MS: u64 = 1_000;
 
-/// The decisions, and the configuration with them.
+/// The decisions made without quorum, and the configuration that results from them.
 #[derive(Debug, Default)]
 pub(in crate::core) struct Unwritten {
     pub(in crate::core) decisions: Decisions,
-    /// The committed configuration with them, where there are any.
+    /// The committed configuration with the decisions applied, or `None` if there are no decisions.
     document: Option<Arc<Element>>,
-    /// When they are to be written (again).
+    /// The earliest time of the next write attempt.
     write_at: Monotonic,
 }
 
 impl Unwritten {
-    /// Has the configuration say what was decided.
+    /// Rebuilds the effective configuration by applying the decisions to `committed`.
     pub(in crate::core) fn lay_over(&mut self, committed: &Element) {
         self.document = (!self.decisions.is_empty()).then(|| {
             let mut document = committed.clone();
@@ -30,12 +30,13 @@ impl Unwritten {
         });
     }
 
-    /// Returns the configuration with what was decided; none where it is the committed one.
+    /// Returns the configuration with the decisions applied, or `None` if there are no decisions.
     pub(in crate::core) fn document(&self) -> Option<&Arc<Element>> {
         self.document.as_ref()
     }
 
-    /// Tells, now and then, that the DC must write them.
+    /// Returns `true` if the DC should try to write the decisions now, and schedules the next
+    /// attempt.
     pub(in crate::core) fn must_write(&mut self, now: Monotonic) -> bool {
         let is_due = !self.decisions.is_empty() && self.write_at <= now;
         if is_due {

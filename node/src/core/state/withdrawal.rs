@@ -2,7 +2,8 @@
 
 use model::Monotonic;
 
-/// A node of a pair withdraws so that its peer fences it. Until it is back, it must not fence that peer.
+/// The state of a node that suspends its heartbeats so that its peer fences it. Until it has
+/// rejoined, the node must not fence that peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::core) enum Withdrawal {
     /// The node takes part as usual.

@@ -1,4 +1,4 @@
-//! What two or three node daemons do together, told as stories.
+//! Scenario tests with two or three node daemons.
 
 use crmd::core::attributes::SetAttribute;
 use crmd::core::interface::Duty;
@@ -77,7 +77,8 @@ fn either_node_of_a_pair_takes_over_without_a_pause() {
     }
 }
 
-/// Both halves of a pair go on alone; `writes` of them write that often meanwhile.
+/// Returns a split two-node cluster in which both nodes continue alone. Each `(node, count)` in
+/// `writes` makes `count` changes on that node.
 fn split_pair(writes: &[(u32, u32)]) -> Cluster {
     let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
     let both = [NodeId(1), NodeId(2)];
@@ -101,7 +102,7 @@ fn split_pair(writes: &[(u32, u32)]) -> Cluster {
     cluster
 }
 
-/// Returns the starts and stops on both nodes of a pair since the last call.
+/// Returns the starts and stops on both nodes since the last call.
 fn take_starts_and_stops(cluster: &mut Cluster) -> Vec<String> {
     let mut all = Vec::new();
     for node in [NodeId(1), NodeId(2)] {
@@ -171,7 +172,7 @@ fn the_loser_of_a_split_takes_the_configuration_and_the_commands_of_the_winner()
     for (winner, loser) in [(1, 2), (2, 1)] {
         let mut cluster = split_pair(&[(winner, 3), (loser, 1)]);
         let (winner, loser) = (NodeId(winner), NodeId(loser));
-        // the loser's executor has obeyed a later term than the winner's
+        // Give the loser's executor a higher term than the winner's.
         for _ in 0..6 {
             cluster.start(loser, false);
             cluster.view(&[loser], true);
@@ -217,7 +218,7 @@ fn a_sole_voter_that_boots_alone_waits_for_nobody_and_serves() {
     cluster.run(30_000);
     assert_eq!(cluster.home("a"), [stays]);
     assert!(has(&cluster, stays, "meanwhile"));
-    // who left boots alone, too, and knows that it must wait
+    // The node that left also boots alone, and must wait for its peer.
     cluster.kill_daemon(stays);
     cluster.power_off(goes);
     cluster.start(goes, false);
@@ -235,7 +236,7 @@ fn one_of_a_pair_that_went_down_together_waits_and_says_so_once() {
         cluster.power_off(half);
     }
     cluster.start(both[0], false);
-    // quorate by votes, as with wait_for_all: 0
+    // The node has quorum by votes, as with `wait_for_all: 0`.
     cluster.view(&both[..1], true);
     cluster.run(30_000);
     assert!(cluster.home("a").is_empty());
@@ -287,7 +288,7 @@ fn a_change_whose_answer_was_lost_with_the_link_is_answered_again_and_done_once(
     let id = cluster.tool(at, ToolRequest::Change(change));
     cluster.run(50);
     assert_eq!(cluster.code(id), None);
-    // the asker's link breaks, too: it asks again what has been done already
+    // The requester's link breaks too, so it resends a request that was already executed.
     cluster.break_link(at, dc);
     cluster.break_link(dc, at);
     cluster.run(100);
@@ -301,7 +302,7 @@ fn the_word_of_new_executor_is_repeated_when_the_link_comes_back_before_the_dc_i
     let (dc, at) = (cluster.dc(), cluster.follower());
     cluster.held.insert((at, dc));
     cluster.restart_executor(at);
-    // nothing is heard of the DC for so long that nobody is known to decide
+    // Block the DC's messages until the follower no longer has a known DC.
     cluster.held.insert((dc, at));
     for _ in 0..100 {
         if cluster.core(at).dc().is_some() {
@@ -324,7 +325,7 @@ fn an_answer_to_a_former_life_is_not_taken_for_one_to_this() {
     cluster.held.insert((dc, at));
     let _lost = cluster.change(at, &property("first"));
     cluster.run(50);
-    // the node daemon starts again before anybody misses it, and asks for something that is refused
+    // The daemon restarts before it is declared lost, and sends a request that will be rejected.
     cluster.held.clear();
     cluster.start(at, false);
     let everybody: Vec<NodeId> = cluster.hosts.keys().copied().collect();
@@ -353,7 +354,7 @@ fn a_lost_dc_leaves_no_question_unanswered() {
     cluster.view(&rest, true);
     cluster.run(3_000);
     assert_eq!(cluster.code(change), Some(ExitCode::Indeterminate));
-    // this one changes nothing: the new DC is asked
+    // `WaitIdle` has no side effects, so it is resent to the new DC.
     assert_eq!(cluster.code(idle), Some(ExitCode::Ok));
 }
 
@@ -365,7 +366,7 @@ fn who_does_not_decide_any_more_does_not_say_that_nothing_is_under_way() {
     cluster.deliver();
     let idle = cluster.act(dc, Action::WaitIdle { timeout_ms: 1_000 });
     assert_eq!(cluster.code(idle), None, "a plan is wanted");
-    // quorate by votes, but most voters are missing
+    // The node has quorum by votes, but most voters are missing.
     cluster.view(&[dc], true);
     cluster.deliver();
     assert_eq!(cluster.core(dc).controller().duty(), Duty::Member);
@@ -405,7 +406,7 @@ fn a_change_refused_while_the_dc_changes_does_not_spoil_the_log() {
     for other in others.into_iter().filter(|id| *id != dc) {
         cluster.held.insert((other, dc));
     }
-    // the first one is under way while its leader begins to hand over
+    // The first change is still pending when the leadership transfer starts.
     let first = cluster.change(dc, &property("first"));
     let _leaving = cluster.act(dc, Action::Leave { all: false });
     cluster.run(20);
@@ -429,7 +430,7 @@ fn a_dc_that_stood_still_does_nothing_before_a_quorum_has_confirmed_it() {
         cluster.held.insert((dc, *other));
         cluster.held.insert((*other, dc));
     }
-    // the process stood still; a tool's question is what it reads first
+    // The process stalls, and its first input afterwards is a tool's request.
     cluster.now += 800;
     let done = cluster.host(dc).executor.done.len();
     let refresh = cluster.act(dc, Action::Refresh(Target::default()));
@@ -468,7 +469,7 @@ fn a_dc_that_was_late_and_leads_no_more_acts_on_nothing_that_it_missed() {
     }
     cluster.view(&others, true);
     cluster.run(2_000);
-    // what it hears first is that another node is lost
+    // The first input after the stall is a view in which another node is lost.
     let mut view = cluster.core(dc).view().clone();
     view.members.remove(&others[1]);
     view.number += 100;
@@ -564,7 +565,7 @@ fn what_a_node_daemon_writes_is_newer_than_what_its_former_lives_wrote() {
         cluster.tool(at, attribute_change(at, Some(value)));
     }
     cluster.run(100);
-    // it starts again, and has not heard yet what the others know
+    // The daemon restarts and has not received the other nodes' attributes yet.
     cluster.attributes_to_lose = 2;
     cluster.start(at, false);
     cluster.view(&[dc, at], true);
@@ -584,7 +585,7 @@ fn a_node_whose_log_has_ended_hears_the_dc_and_is_heard() {
     let id = cluster.change(at, &property("x"));
     cluster.run(500);
     assert_eq!(cluster.code(id), Some(ExitCode::Ok), "{:?}", cluster.replies.get(&id));
-    // what it has is old by now, and stays so
+    // The node's configuration is now stale and will not be updated.
     let version = cib::versions::Version::of(cluster.core(at).store().committed());
     let stale = Change {
         caller: Caller { user: "root".to_owned(), client: "story".to_owned(), groups: Vec::new() },
@@ -640,7 +641,7 @@ fn where_no_log_is_well_nobody_goes_and_everything_goes_on() {
     for resource in ["a", "b"] {
         assert_eq!(cluster.home(resource).len(), 1);
     }
-    // an operator stops one of them: it need not wait for a DC that will not be
+    // An operator stops one node, which must not wait for a DC that can never be elected.
     let leave = cluster.act(all[0], Action::Leave { all: false });
     cluster.run(60_000);
     assert_eq!(cluster.code(leave), Some(ExitCode::Ok));
@@ -654,7 +655,7 @@ fn a_node_whose_log_has_ended_stops_everything_when_it_is_cut_off() {
     let (first_dc, sick) = (cluster.dc(), cluster.follower());
     cluster.input(sick, Input::PersistFailed { seq: 1, error: "no space left".to_owned() });
     cluster.run(100);
-    // its executor has obeyed a DC since of whose term its log knows nothing
+    // Make the node's executor follow a DC whose term the stopped log has not seen.
     cluster.power_off(first_dc);
     let mut rest: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     rest.retain(|id| *id != first_dc);

@@ -1,4 +1,4 @@
-//! What two or three node daemons do together when nodes are fenced, told as stories.
+//! Scenario tests for fencing with several node daemons.
 
 use model::{ExitCode, Incarnation, NodeId};
 use stonithd::core::{Guard, Message};
@@ -7,7 +7,8 @@ use crate::core::interface::Input;
 use crate::core::message::{Action, FenceWish, PeerMessage, Target};
 use crate::core::testing::{Cluster, FENCED};
 
-/// Takes the power from the node that a resource runs on; the others notice.
+/// Powers off the node that runs `resource` and updates the view. Returns that node and the
+/// remaining nodes.
 fn lose_home(cluster: &mut Cluster, resource: &str, nodes: u32) -> (NodeId, Vec<NodeId>) {
     let home = cluster.home(resource)[0];
     let rest: Vec<NodeId> = (1..=nodes).map(NodeId).filter(|node| *node != home).collect();
@@ -30,7 +31,7 @@ fn what_ran_on_a_lost_node_starts_elsewhere_when_that_is_fenced() {
         assert_eq!(consensus.is_sole_voter(), nodes == 2);
         assert_eq!(cluster.core(rest[0]).is_rightly_alone(), nodes == 2);
         assert!(!consensus.is_unlicensed());
-        // the node comes back, and is a voter like before
+        // The node returns and becomes a voter again.
         cluster.start(lost, false);
         cluster.view(&(1..=nodes).map(NodeId).collect::<Vec<_>>(), true);
         cluster.run(5_000);
@@ -127,7 +128,7 @@ fn the_survivor_of_a_pair_serves_when_the_other_one_was_fenced_as_a_member() {
     }
 }
 
-/// Puts a node into standby, or ends that.
+/// Sets a node's `standby` attribute to `value`.
 fn standby(cluster: &mut Cluster, node: NodeId, value: &str) {
     let (dc, id) = (cluster.dc(), format!("nodes-{node}"));
     cluster.change(
@@ -141,7 +142,7 @@ fn standby(cluster: &mut Cluster, node: NodeId, value: &str) {
     cluster.run(500);
 }
 
-/// Has a resource fail to stop on its node, for which that is to be fenced.
+/// Makes `resource` fail to stop, which requires fencing its node. Returns that node.
 fn fail_to_stop(cluster: &mut Cluster, resource: &str) -> NodeId {
     let home = cluster.home(resource)[0];
     cluster.host(home).executor.stubborn.insert(resource.into());
@@ -161,7 +162,7 @@ fn a_node_whose_resource_was_repaired_is_not_fenced_later() {
     cluster.view(&all, true);
     cluster.run(2_000);
     standby(&mut cluster, first, "off");
-    // a second one waits for an operator, who repairs the agent
+    // The second fencing is put on hold, and the operator repairs the agent instead.
     let second = fail_to_stop(&mut cluster, "a");
     cluster.run(2_000);
     assert_eq!(cluster.fenced, [format!("reboot n{first}")]);
@@ -198,7 +199,7 @@ fn who_was_confirmed_off_on_the_other_side_is_fenced_when_it_is_lost() {
     cluster.view(&all, true);
     cluster.run(1_000);
     assert_eq!(cluster.home("a"), [home]);
-    // now its own cable breaks, and it runs on
+    // The resource's node now loses its network but keeps running.
     cluster.view(&others, true);
     cluster.run(3_000);
     assert_eq!(cluster.home("a"), [home]);
@@ -223,7 +224,7 @@ fn what_ran_on_a_node_without_its_storage_is_not_restarted_elsewhere() {
         "<configuration><tags><tag id=\"t\"><obj_ref id=\"a\"/></tag></tags></configuration>",
     );
     cluster.run(2_000);
-    // nor does another DC, or its own node daemon, take it for one that can serve
+    // The node stays unusable after a restart of the DC or of its own daemon.
     for restarted in [dc, first] {
         cluster.kill_daemon(restarted);
         cluster.start(restarted, false);
@@ -283,7 +284,7 @@ fn what_an_operator_says_is_off_is_not_waited_for() {
 fn who_is_left_and_has_older_changes_names_the_node_to_go_on_with() {
     let mut cluster = Cluster::with(4, FENCED, &["a"]);
     let [newer, older] = [1, 2].map(NodeId);
-    // what is written last does not come to the second node
+    // The last change does not reach the second node.
     let dc = cluster.dc();
     assert_eq!(dc, newer);
     cluster.held.insert((dc, older));
@@ -326,12 +327,12 @@ fn what_is_left_of_three_goes_on_when_an_operator_gives_the_others_up() {
         let asked = cluster.act(left, recover(lost));
         assert_eq!(cluster.code(asked), Some(code), "{lost:?}: {:?}", cluster.replies[&asked]);
     }
-    // the heartbeats expect fewer votes now
+    // Membership now expects fewer votes.
     cluster.view(&[left], true);
     cluster.run(2_000);
     assert!(cluster.core(left).consensus().is_sole_voter());
     assert_eq!(cluster.home("a"), [left]);
-    // one that was not lost after all is taken in anew
+    // A node that was wrongly declared lost rejoins as a new member.
     cluster.start(other, false);
     cluster.view(&[left, other], true);
     cluster.run(5_000);
@@ -356,7 +357,7 @@ fn the_survivor_of_a_pair_does_not_rely_on_the_fencing_of_an_earlier_boot() {
     cluster.act(dc, Action::Fence(wish));
     cluster.run(100);
     assert_eq!(cluster.fenced.len(), 1);
-    // it is back at once, and lost again before the log has anything of this boot
+    // The node returns immediately and is lost again before the log records its new boot.
     cluster.start(other, false);
     cluster.view(&both, true);
     while !cluster.core(other).consensus().has_met(dc) {
@@ -372,7 +373,8 @@ fn the_survivor_of_a_pair_does_not_rely_on_the_fencing_of_an_earlier_boot() {
 fn a_fenced_node_is_taken_back_by_a_survivor_that_may_not_go_on_alone() {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     let both = [NodeId(1), NodeId(2)];
-    // the first node daemon restarts, and has not heard the other's log when that is lost
+    // The first daemon restarts, and loses its peer before the two have exchanged any raft
+    // messages.
     cluster.kill_daemon(NodeId(1));
     cluster.start(NodeId(1), false);
     cluster.power_off(NodeId(2));
@@ -401,7 +403,7 @@ fn the_only_voter_does_not_fence_a_node_that_left_in_order_when_it_starts_again(
     assert_eq!(cluster.fenced, [""; 0]);
 }
 
-/// Has the log keep that the host of a node ends without the others.
+/// Records a watchdog guarantee for `node` in the replicated log.
 fn guard(cluster: &mut Cluster, node: NodeId) {
     cluster.input(node, Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 });
     cluster.run(500);

@@ -1,4 +1,4 @@
-//! Stories of nodes that leave.
+//! Scenario tests for graceful shutdown.
 
 use model::{ExitCode, NodeId};
 
@@ -45,12 +45,12 @@ fn who_has_counted_itself_out_leaves_in_order_when_there_is_a_dc_again() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     let leaver = cluster.follower();
-    // the others are here by their heartbeats only for a while
+    // The other nodes are temporarily unreachable.
     cluster.view(&[leaver], true);
     for other in all.iter().filter(|id| **id != leaver) {
         cluster.view(&[*other], false);
     }
-    // it takes its time to stop what it runs
+    // The executor is slow to stop the resources.
     cluster.host(leaver).executor.deaf = true;
     cluster.act(leaver, Action::Leave { all: false });
     cluster.run(4_000);
@@ -72,7 +72,7 @@ fn a_node_daemon_that_starts_again_while_its_node_leaves_stays_also_under_anothe
     let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     let (dc, leaver) = (cluster.dc(), cluster.follower());
-    // it is drained, but the word that it may go does not arrive
+    // The node is drained, but its permission to leave does not arrive.
     cluster.held.insert((dc, leaver));
     cluster.act(leaver, Action::Leave { all: false });
     cluster.run(20);
@@ -101,7 +101,7 @@ fn a_dc_leaves_when_who_has_just_come_back_can_go_on_alone() {
     cluster.run(3_000);
     assert!(cluster.host(stays).left && cluster.core(goes).consensus().is_sole_voter());
     cluster.start(stays, false);
-    // it is online, and its disk has not taken the log in yet
+    // The node is online but has not replicated the log yet.
     cluster.held.insert((stays, goes));
     cluster.view(&[stays, goes], true);
     cluster.run(100);
@@ -178,7 +178,7 @@ fn a_dc_whose_first_successor_cannot_lead_leaves_all_the_same() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
     let dc = cluster.dc();
     let others: Vec<NodeId> = cluster.hosts.keys().copied().filter(|id| *id != dc).collect();
-    // the first one that would be asked to take over has no log any more
+    // The log of the first candidate for leadership has stopped.
     let error = "no space left".to_owned();
     cluster.input(others[0], Input::PersistFailed { seq: 1, error });
     let leave = cluster.act(dc, Action::Leave { all: false });
@@ -246,7 +246,7 @@ fn the_watchdog_stays_armed_when_a_node_without_quorum_leaves_a_resource_running
         }
         cluster.view(&minority, false);
         cluster.run(1_000);
-        // first the member, then the coordinator
+        // The member leaves first, then the coordinator.
         for node in [minority[0].max(minority[1]), minority[0].min(minority[1])] {
             cluster.act(node, Action::Leave { all: false });
             cluster.run(10_000);

@@ -1,11 +1,11 @@
-//! Executors that hang, and members whose messages do not arrive.
+//! Tests for hung executors and for members whose messages do not arrive.
 
 use model::NodeId;
 
 use crate::core::Input;
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
 
-/// Long enough for every deadline of a member that has responded before.
+/// A duration that exceeds every liveness deadline of a member that has responded before.
 const DEADLINES_MS: u64 = 50_000;
 
 fn formed(nodes: u32, properties: &[(&str, &str)]) -> Cluster {
@@ -23,7 +23,7 @@ fn cut(cluster: &mut Cluster, node: NodeId, both_directions: bool) {
     }
 }
 
-/// Runs until a device acts, and returns what it did.
+/// Runs until a fence device is called, and returns the calls.
 fn first_fencing(cluster: &mut Cluster) -> Vec<String> {
     for _ in 0..DEADLINES_MS / 100 {
         if cluster.fenced.is_empty() {

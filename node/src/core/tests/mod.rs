@@ -1,4 +1,4 @@
-//! Stories of whole clusters of cores, with a network and disks that the test controls.
+//! Scenario tests of whole clusters with a simulated network and disks.
 
 mod cluster;
 mod fencing;

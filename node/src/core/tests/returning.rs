@@ -14,13 +14,14 @@ fn without(all: &[NodeId], lost: NodeId) -> Vec<NodeId> {
     all.iter().copied().filter(|node| *node != lost).collect()
 }
 
-/// Returns the actions of devices on one node. Another node may be unfenced when it gets its first resource.
+/// Returns the fence actions that targeted `node`. This excludes the unfencing of other nodes
+/// before their first resource starts.
 fn actions_on(cluster: &Cluster, node: NodeId) -> Vec<&str> {
     let suffix = format!(" n{node}");
     cluster.fenced.iter().filter_map(|action| action.strip_suffix(&suffix)).collect()
 }
 
-/// Has `a` prefer a node that is not the DC, and returns that node.
+/// Adds a constraint that places resource `a` on a node other than the DC, and returns that node.
 fn prefer_follower(cluster: &mut Cluster) -> NodeId {
     let (dc, home) = (cluster.dc(), cluster.follower());
     let constraint = format!("<rsc_location id='l' rsc='a' node='n{home}' score='100'/>");
@@ -68,7 +69,7 @@ fn a_node_that_reboots_while_its_device_is_slow_gets_no_resources_and_is_fenced_
     }
 }
 
-/// Returns a cluster whose device cuts off storage, and the home of `a`.
+/// Returns a cluster with storage fencing, and the node that runs resource `a`.
 fn with_shared_disks(count: u32) -> (Cluster, NodeId) {
     let mut cluster = Cluster::with(count, FENCED, &["a"]);
     cluster.cuts_storage = true;
@@ -84,7 +85,8 @@ fn with_shared_disks(count: u32) -> (Cluster, NodeId) {
     (cluster, home)
 }
 
-/// Returns a cluster that has cut the home of `a` off from the disks while that node stood still, and that node.
+/// Stalls the node that runs resource `a` until it is fenced from its storage. Returns the cluster
+/// and that node.
 fn cut_off_while_paused(count: u32) -> (Cluster, NodeId) {
     let (mut cluster, home) = with_shared_disks(count);
     cluster.host(home).stalled = true;

@@ -1,4 +1,4 @@
-//! A node that stood still listens before it judges its peer.
+//! Tests that a node waits for heartbeats after a stall before it acts against its peer.
 
 use model::NodeId;
 
@@ -8,7 +8,8 @@ use crate::core::testing::{Cluster, FENCED, TOKEN_MS, UNFENCED};
 const ME: NodeId = NodeId(1);
 const PEER: NodeId = NodeId(2);
 
-/// The loop notices a standstill by itself. The heartbeat thread reports its own.
+/// The two ways to detect a stall: a time gap in the event loop, and a report from the heartbeat
+/// thread.
 const STANDSTILLS: [fn(&mut Cluster); 2] = [
     |cluster| cluster.now += 6 * TOKEN_MS,
     |cluster| cluster.input(ME, Input::Listen { ms: TOKEN_MS }),
@@ -92,7 +93,8 @@ fn a_dc_that_wakes_alone_does_not_continue_its_plan() {
     let home = cluster.home("a");
     cluster.held.extend([(dc, peer), (peer, dc)]);
     cluster.now += 6 * TOKEN_MS;
-    // Its executor reports a restart while it is in doubt. A DC would answer that with a command.
+    // The executor reconnects while leadership is unconfirmed. An active DC would respond with a
+    // command.
     let before = cluster.host(dc).executor.highest;
     cluster.input(dc, Input::ExecutorUp);
     cluster.view(&[dc], true);

@@ -1,4 +1,4 @@
-//! `pcs resource agent run`: an action of a resource, here and outside the cluster.
+//! `pcs resource agent run`: runs a resource action on this host, bypassing the cluster.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use status::{clock, effective};
 use crate::context::{Cli, Context, Failure, fail};
 use crate::resource::live;
 
-/// Runs an action, with `--as-cluster` exactly as the executor of this node would.
+/// Runs an action. With `--as-cluster`, uses the same environment as this node's executor.
 pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--as-cluster", "--full", "-f"])?;
     if context.is_plan() {
@@ -74,8 +74,8 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     if outcome.rc == 0 { Ok(()) } else { Err(Failure::Exit(outcome.rc)) }
 }
 
-/// Returns the name by which the cluster knows this host: with a configuration from a file, the hostname or else
-/// the first node.
+/// Returns this host's node name. With `-f`, falls back to the first node if no node matches the
+/// hostname.
 fn node(context: &mut Context, cib: &Element) -> Cli<String> {
     if context.is_live() {
         return context.local_node();
@@ -87,7 +87,7 @@ fn node(context: &mut Context, cib: &Element) -> Cli<String> {
     here.map_or_else(|| fail("the configuration has no node"), |node| Ok(node.uname.clone()))
 }
 
-/// Returns what the cluster would have the executor do.
+/// Builds the operation that the cluster would send to the executor.
 fn operation(cib: &Element, primitive: &Element, node: &str, action: &str) -> Cli<Operation> {
     let document = upgrade::to_current(cib).unwrap_or_else(|_| cib.clone());
     let id = primitive.id().unwrap_or_default();
@@ -97,7 +97,7 @@ fn operation(cib: &Element, primitive: &Element, node: &str, action: &str) -> Cl
     let interval_ms = if action == "monitor" { monitor_interval(primitive) } else { 0 };
     let place = (id, node);
     let read = |action| pengine::agent_parameters::read(&document, now, &options, place, action);
-    // what the cluster never asks for is told the same as a probe
+    // An action that the cluster never schedules gets the parameters of a probe.
     let parameters = read((action, interval_ms)).or_else(|| read(("monitor", 0)));
     let Some(parameters) = parameters else {
         return fail(format!(
@@ -121,7 +121,8 @@ fn operation(cib: &Element, primitive: &Element, node: &str, action: &str) -> Cl
     })
 }
 
-/// Returns the interval of the most frequent monitor; 0 where none is configured.
+/// Returns the shortest monitor interval in milliseconds, or 0 if no recurring monitor is
+/// configured.
 fn monitor_interval(primitive: &Element) -> u64 {
     let operations = primitive.children_named("operations").flat_map(|o| o.children_named("op"));
     let monitors = operations.filter(|operation| operation.get("name") == Some("monitor"));
@@ -129,7 +130,7 @@ fn monitor_interval(primitive: &Element) -> u64 {
     monitors.filter_map(interval).map(|Interval(ms)| ms).filter(|ms| *ms > 0).min().unwrap_or(0)
 }
 
-/// Returns the variables whose values are kept out of the configuration.
+/// Returns the names of the environment variables whose values are secrets stored outside the CIB.
 fn secrets(operation: &Operation) -> BTreeSet<String> {
     let kept = operation.parameters.iter().filter(|(_, value)| *value == exec::secrets::MARK);
     kept.map(|(name, _)| format!("OCF_RESKEY_{name}")).collect()

@@ -1,4 +1,4 @@
-//! `pcs resource agent`: for people who write agents.
+//! `pcs resource agent`: tools for authors of resource agents.
 
 mod as_cluster;
 mod own_host;
@@ -9,7 +9,7 @@ mod trial;
 
 use crate::context::{Cli, Context, Failure};
 
-/// The word behind which this program tries an agent on the host that it made for that.
+/// The hidden subcommand that runs an agent test inside the sandbox.
 const INSIDE: &str = "inside";
 
 /// Runs `pcs resource agent …`.
@@ -22,7 +22,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Prints an environment, one variable a line; secrets are masked.
+/// Prints environment variables, one per line, with secrets masked.
 fn print_environment<'a>(
     context: &mut Context,
     environment: impl IntoIterator<Item = (&'a String, &'a String)>,

@@ -1,4 +1,4 @@
-//! A host that an agent is tried on: namespaces of its own, so that it changes nothing here.
+//! A sandbox of Linux namespaces, in which an agent is tested without affecting this host.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::process::{Command, Stdio};
@@ -6,13 +6,13 @@ use std::process::{Command, Stdio};
 use super::INSIDE;
 use super::trial::{Job, Step};
 
-/// Sets up the host from inside.
+/// The script that sets up the sandbox from inside.
 const SCRIPT: &str = include_str!("own_host.sh");
 
-/// Has an agent tried on a new host. `heard` gets each step when it has ended.
+/// Tests an agent in a new sandbox, and calls `on_step` after each step.
 ///
 /// # Errors
-/// There is no such host to be had, in words.
+/// Returns an error if the sandbox cannot be created or exits before the test ends.
 pub(super) fn try_agent(job: &Job, mut heard: impl FnMut(Step)) -> Result<(), String> {
     if !nix::unistd::geteuid().is_root() {
         return Err(
@@ -36,7 +36,8 @@ pub(super) fn try_agent(job: &Job, mut heard: impl FnMut(Step)) -> Result<(), St
     };
     let mut host = command.spawn().map_err(cannot)?;
     if let Some(mut stdin) = host.stdin.take() {
-        // a host that did not come up reads nothing, and its status says so below
+        // The write fails if the sandbox did not start. The check of its exit status below reports
+        // that.
         let _unread = stdin.write_all(request.as_bytes());
     }
     let mut steps = 0;

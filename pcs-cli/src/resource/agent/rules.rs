@@ -1,12 +1,12 @@
-//! What an agent must do, in the order in which it is tried.
+//! The OCF rules that an agent must follow, in the order in which they are tested.
 
 use pcs::metadata::AgentMetadata;
 
-/// An action, what it may return, and why.
+/// An action, its expected exit codes, and a description of the rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Rule {
     pub(super) action: &'static str,
-    /// Exit codes that follow the rule.
+    /// The accepted exit codes.
     pub(super) wanted: &'static [i32],
     pub(super) text: &'static str,
 }
@@ -15,7 +15,7 @@ const fn rule(action: &'static str, wanted: &'static [i32], text: &'static str) 
     Rule { action, wanted, text }
 }
 
-/// What is asked to see that an agent refuses what it does not know.
+/// A made-up action, used to check that an agent rejects unknown actions.
 pub(super) const NO_ACTION: &str = "no-such-action";
 
 const OK: &[i32] = &[0];
@@ -53,7 +53,7 @@ const LAST: [Rule; 3] = [
     rule("stop", OK, "a second stop succeeds"),
 ];
 
-/// Returns what an agent is to be asked, by what it says of itself.
+/// Returns the rules that apply to an agent, based on the actions in its metadata.
 pub(super) fn of(metadata: &AgentMetadata) -> Vec<Rule> {
     let knows = |name: &str| metadata.actions.iter().any(|action| action.name == name);
     let mut rules: Vec<Rule> =
@@ -68,7 +68,7 @@ pub(super) fn of(metadata: &AgentMetadata) -> Vec<Rule> {
     rules
 }
 
-/// Returns what is wrong with the way an agent describes itself.
+/// Returns the problems in an agent's metadata.
 pub(super) fn faults(kind: &str, text: &str, metadata: &AgentMetadata) -> Vec<String> {
     let mut faults = Vec::new();
     let document = cib::parse(text).unwrap_or_else(|_| cib::Element::new("none"));

@@ -1,4 +1,4 @@
-//! `pcs resource agent test`: tells whether an agent keeps the rules of OCF.
+//! `pcs resource agent test`: checks that an agent follows the OCF rules.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -9,7 +9,7 @@ use super::own_host;
 use super::trial::{self, Job, Step};
 use crate::context::{Cli, Context, Failure, fail};
 
-/// Tries an agent on a host of its own, and prints what came of it.
+/// Tests an agent in a sandbox and prints the results.
 pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--full", "--output-format", "-o"])?;
     let Some((agent, rest)) = words.split_first() else {
@@ -20,7 +20,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let full = context.has("--full");
     let mut steps: Vec<Step> = Vec::new();
     let tried = own_host::try_agent(&job, |step| {
-        // what failed is printed when more is known of it
+        // Failed steps are printed later, together with the script line found by tracing.
         if step.fault.is_none() && !json {
             print(context, &step, full);
             context.flush();
@@ -29,7 +29,8 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     });
     tried.map_err(Failure::Text)?;
     let broken = steps.iter().position(|step| step.fault.is_some());
-    // scripts are slower and write more while they are traced, so that is done only for who failed
+    // Tracing slows a script down and adds to its output, so it is only used in a second run after
+    // a failure.
     if let Some(place) = broken.filter(|place| !steps[*place].action.is_empty()) {
         let traced = Job { traced: true, ..job };
         let mut again: Vec<Step> = Vec::new();
@@ -48,7 +49,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     if failed == 0 { Ok(()) } else { Err(Failure::Exit(1)) }
 }
 
-/// Reads the command line: an agent's name or file, and parameters with or without `-o`.
+/// Parses the arguments: an agent name or file, and parameters with or without `-o`.
 fn job(context: &mut Context, agent: &str, rest: &[String]) -> Cli<Job> {
     let mut parameters = Vec::new();
     for word in context.arguments.assigned.iter().chain(rest) {
@@ -79,7 +80,7 @@ fn job(context: &mut Context, agent: &str, rest: &[String]) -> Cli<Job> {
     })
 }
 
-/// Names an agent by its file, as it would be called once it is installed.
+/// Derives from an agent's path the name that the agent would have once installed.
 fn of_file(file: &Path) -> AgentSpec {
     let word = |path: Option<&Path>| {
         path.and_then(Path::file_name).unwrap_or_default().to_string_lossy().into_owned()
@@ -111,7 +112,8 @@ fn print(context: &mut Context, step: &Step, full: bool) {
     }
 }
 
-/// Tries the agent that this process is told of, on the host it is on, and tells each step as a line.
+/// Runs the test inside the sandbox. Reads the job from stdin and prints each step as a line of
+/// JSON.
 pub(super) fn run_inside() -> Cli {
     let told = std::io::read_to_string(std::io::stdin());
     let job: Job = told
@@ -120,7 +122,7 @@ pub(super) fn run_inside() -> Cli {
         .map_err(Failure::Text)?;
     let tell = |step: &Step| {
         let line = serde_json::to_string(step).unwrap_or_default();
-        // who does not listen any more has ended this host as well
+        // If the parent process has stopped reading, the sandbox is about to be killed anyway.
         let _gone = writeln!(std::io::stdout().lock(), "{line}");
     };
     client::peers::block_on(trial::run(job, tell)).and_then(|done| done).map_err(Failure::Text)

@@ -1,9 +1,9 @@
-//! Which line of a script decided how an action ended.
+//! Traces a shell script to find the line that determined its exit code.
 
 use std::path::Path;
 
-/// Has bash run a script step by step; each line of the trace names the file and the line of a step. The trace
-/// goes to a file of its own, because agents often throw away what their commands complain of.
+/// A bash command that runs a script with `set -x`, and prefixes each traced command with its file
+/// and line. The trace goes to a separate file, because agents often discard stderr.
 const TRACED: &str = "exec 9>\"$1\"; shift; BASH_XTRACEFD=9; PS4='+${BASH_SOURCE}:${LINENO}: '; \
                       set -x; . \"$0\"";
 
@@ -13,7 +13,7 @@ pub(super) fn arguments(script: &Path, trace: &Path, action: &str) -> Vec<String
     vec!["-c".to_owned(), TRACED.to_owned(), word(script), word(trace), action.to_owned()]
 }
 
-/// Tells whether bash can run a script.
+/// Returns `true` if the shebang line names `sh`, `bash` or `dash`.
 pub(super) fn is_shell_script(text: &[u8]) -> bool {
     let first = text.split(|byte| *byte == b'\n').next().unwrap_or_default();
     let first = String::from_utf8_lossy(first).into_owned();
@@ -22,7 +22,7 @@ pub(super) fn is_shell_script(text: &[u8]) -> bool {
     names.into_iter().any(|name| ["sh", "bash", "dash"].contains(&name))
 }
 
-/// A step of a script.
+/// One command in a trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Traced<'a> {
     line: u32,
@@ -36,7 +36,7 @@ impl<'a> Traced<'a> {
         Some(Self { line: line.parse().ok()?, command })
     }
 
-    /// Tells whether it ends a function or the script with this code.
+    /// Returns `true` if the command is `return` or `exit` with the given code.
     fn ends_with(&self, code: i32) -> bool {
         let mut words = self.command.split_whitespace();
         matches!(words.next(), Some("return" | "exit"))
@@ -44,8 +44,8 @@ impl<'a> Traced<'a> {
     }
 }
 
-/// Finds the line that decided the exit code of a script, and the step before it: the innermost `return` with that
-/// code which the others passed on.
+/// Describes the line that determined a script's exit code, and the command before it. That line is
+/// the innermost `return` whose code the callers propagated.
 pub(super) fn deciding_line(trace: &str, script: &Path, code: i32) -> Option<String> {
     let script = script.to_string_lossy();
     let steps: Vec<Traced<'_>> =
@@ -56,7 +56,7 @@ pub(super) fn deciding_line(trace: &str, script: &Path, code: i32) -> Option<Str
         .rposition(returned)
         .or_else(|| steps.iter().rposition(|step| step.ends_with(code)))
         .or(steps.len().checked_sub(1))?;
-    // a code is often kept in a variable between two functions
+    // Skip assignments, because callers often store the code in a variable before returning it.
     let is_passed_on = |step: &Traced<'_>| {
         let name = step.command.split('=').next().unwrap_or_default();
         step.command.contains('=') && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')

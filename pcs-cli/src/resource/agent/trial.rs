@@ -1,4 +1,4 @@
-//! The trial of an agent, on the host that was made for it.
+//! The part of an agent test that runs inside the sandbox.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,47 +13,47 @@ use serde::{Deserialize, Serialize};
 use super::rules::{self, Rule};
 use super::trace;
 
-/// The resource that the agent is tried with, and the node that it runs on.
+/// The id of the test resource.
 const RESOURCE: &str = "test";
 const NODE: &str = "own-host";
 
-/// How long an action may take that the agent names no timeout for.
+/// The timeout of an action for which the agent's metadata gives none.
 const TIMEOUT_MS: u64 = 20_000;
 
-/// Where the trace of a script is written.
+/// The path of the trace file.
 const TRACE: &str = "/run/own-host/trace";
 
-/// How long processes that were asked to end may take for it after the stop, in looks of this length.
+/// The maximum number of checks for processes that are still exiting after the stop.
 const LOOKS: u32 = 100;
 const LOOK: std::time::Duration = std::time::Duration::from_millis(50);
 
-/// What is to be tried.
+/// The input of an agent test.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Job {
     pub(super) agent: AgentSpec,
-    /// The agent's file, where it was named by that.
+    /// The path of the agent, if the user gave a file instead of a name.
     pub(super) file: Option<PathBuf>,
     pub(super) ocf_root: PathBuf,
     pub(super) parameters: Vec<(String, String)>,
     /// The environment of this machine's executor.
     pub(super) inherited: BTreeMap<String, String>,
-    /// Whether scripts are run step by step, to find the line that decided an exit code.
+    /// `true` to trace scripts, in order to find the line that determined an exit code.
     pub(super) traced: bool,
 }
 
-/// A rule that was tried.
+/// The result of testing one rule.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Step {
     pub(super) rule: String,
-    /// The action that was run; empty where a rule needs none.
+    /// The action that was run. Empty if the rule needs no action.
     pub(super) action: String,
     pub(super) code: i32,
     pub(super) milliseconds: u64,
-    /// What is wrong; none where the rule is kept.
+    /// The description of the failure, or `None` if the rule passed.
     pub(super) fault: Option<String>,
     pub(super) output: String,
     pub(super) environment: BTreeMap<String, String>,
-    /// The line of the script that decided the exit code.
+    /// The line of the script that determined the exit code.
     pub(super) line: Option<String>,
 }
 
@@ -63,10 +63,10 @@ struct Trial {
     document: Element,
 }
 
-/// Tries an agent, rule by rule, until one is broken; `tell` gets each step.
+/// Tests an agent against each rule until one fails, and calls `on_step` with each result.
 ///
 /// # Errors
-/// The agent cannot be tried at all.
+/// Returns an error if the agent cannot be run at all.
 pub(super) async fn run(job: Job, mut tell: impl FnMut(&Step)) -> Result<(), String> {
     let paths = lrmd::Paths { ocf_root: job.ocf_root.clone(), ..lrmd::Paths::default() };
     let bare = Job { parameters: Vec::new(), ..job.clone() };
@@ -132,7 +132,8 @@ fn missing(metadata: &AgentMetadata, given: &[(String, String)]) -> Option<Strin
         .then(|| format!("the agent requires more parameters: add {}", names.join(" ")))
 }
 
-/// Returns a configuration in which the agent has one resource, so that the scheduler says what its actions are told.
+/// Builds a CIB with one resource of this agent, from which the scheduler computes each action's
+/// parameters.
 fn document(job: &Job, metadata: &AgentMetadata) -> Element {
     let mut primitive = Element::new("primitive").with("id", RESOURCE).with("class", "ocf");
     primitive.set("provider", job.agent.provider.as_deref().unwrap_or("heartbeat"));
@@ -175,7 +176,7 @@ fn document(job: &Job, metadata: &AgentMetadata) -> Element {
 }
 
 impl Trial {
-    /// Runs an action as the cluster would, and judges it; returns also what it printed.
+    /// Runs the rule's action as the cluster would. Returns the result and the action's stdout.
     async fn act(&self, rule: &Rule) -> Result<(Step, String), String> {
         let operation = self.operation(rule.action);
         let inherited = self.job.inherited.clone();
@@ -223,8 +224,8 @@ impl Trial {
         Ok((step, printed))
     }
 
-    /// Returns what the cluster would have the executor do. An action that the cluster never asks for is told
-    /// the same as a probe.
+    /// Builds the operation that the cluster would send to the executor. An action that the cluster
+    /// never schedules gets the parameters of a probe.
     fn operation(&self, action: &str) -> Operation {
         let read = |action: &str| {
             let (now, options) = (WallTime::default(), pengine::Options::default());
@@ -246,7 +247,7 @@ impl Trial {
         }
     }
 
-    /// An agent must notice that a required parameter is missing.
+    /// Checks that `validate-all` fails whenever a required parameter is omitted.
     async fn without_required(
         &mut self,
         metadata: &AgentMetadata,
@@ -269,7 +270,7 @@ impl Trial {
     }
 }
 
-/// After the last stop only the host's first process, and this one, may be left.
+/// Checks that only PID 1 and this process remain in the sandbox after the last stop.
 async fn nothing_left() -> Step {
     let mut left = others();
     for _look in 0..LOOKS {
@@ -291,7 +292,7 @@ fn others() -> Vec<String> {
         .filter_map(|entry| entry.file_name().to_string_lossy().parse::<u32>().ok())
         .filter(|process| !ours.contains(process))
         .filter_map(|process| {
-            // one that has ended and was not collected yet has no command line
+            // A zombie process has an empty command line and is ignored.
             let line = std::fs::read(format!("/proc/{process}/cmdline")).ok()?;
             let line = String::from_utf8_lossy(&line).replace('\0', " ");
             Some(line.trim().to_owned()).filter(|line| !line.is_empty())

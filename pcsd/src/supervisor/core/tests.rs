@@ -1,4 +1,4 @@
-//! Behaviours of the supervisor's core, each as a sentence.
+//! Tests of the supervisor's state machine.
 
 use super::*;
 
@@ -52,7 +52,7 @@ fn only_repeated_deaths_are_answered_later_and_later() {
     assert_eq!(step(&mut core, 1250, Event::Tick), [Effect::Spawn(Daemon::Daemon)]);
     assert_eq!(step(&mut core, 1251, died(Daemon::Daemon)), []);
     assert_eq!(core.next_deadline(), Some(Monotonic(1251 + 2 * BACKOFF_FIRST_MS)));
-    // A good while later the slate is clean.
+    // Crashes outside the window no longer cause a backoff.
     step(&mut core, 1751, Event::Tick);
     assert_eq!(step(&mut core, 60_000, died(Daemon::Daemon)), [Effect::Spawn(Daemon::Daemon)]);
 }
@@ -157,7 +157,7 @@ fn a_fatal_end_is_not_answered_with_a_restart() {
     assert_eq!(step(&mut core, 11, Event::Ended(Daemon::Daemon, End::Code(100), None)), []);
     let state = core.state(Daemon::Daemon);
     assert_eq!(state.trouble.as_deref(), Some("the log's disk failed"));
-    // A human may try again.
+    // An explicit start request tries again.
     assert_eq!(step(&mut core, 99, Event::Start), [Effect::Spawn(Daemon::Daemon)]);
 }
 

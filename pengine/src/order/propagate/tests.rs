@@ -1,12 +1,13 @@
-//! The limit on consequences.
+//! Tests of the propagation budget.
 
 use cib::Element;
 use model::WallTime;
 
-/// More clones than this, all ordered after each other, have more consequences than are followed.
+/// A number of clones that exhausts the propagation budget if each is ordered after all the others.
 const MANY: usize = 26;
 
-/// Interleaved clones that run on one node, ordered as `after` says of the numbers of two.
+/// Builds a CIB with interleaved clones on one node. Clone `first` is ordered before clone `then`
+/// if `after(then, first)` is `true`.
 fn clones(after: impl Fn(usize, usize) -> bool) -> Element {
     let (mut resources, mut orders, mut histories) = (String::new(), String::new(), String::new());
     for one in 0..MANY {
@@ -34,7 +35,7 @@ fn clones(after: impl Fn(usize, usize) -> bool) -> Element {
     cib::parse(&text).unwrap()
 }
 
-/// How often the consequences of one action were more than are followed.
+/// Returns the number of times that scheduling the CIB exhausts the propagation budget.
 fn used_up(document: &Element) -> u32 {
     let record = crate::state::decision::Record::new(false);
     let ordered = crate::decide(document, WallTime(0), &crate::Options::default(), record);

@@ -1,4 +1,4 @@
-//! Keeps the history the same on all members, and acts on each change of a record.
+//! Replicates fencing records to all members and reacts to changes in them.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ impl Fencer {
         }
     }
 
-    /// Takes a record from another member.
+    /// Handles a record received from another member.
     pub(super) fn receive_record(
         &mut self,
         from: NodeId,
@@ -40,11 +40,13 @@ impl Fencer {
         let was_open = known.is_some_and(|known| !known.has_ended());
         let is_supposed = from != id.by && matches!(record.state, State::Failed(_));
         if was_open && is_supposed && id.by != self.me() && cluster.is_present(id.by) {
-            // The sender has lost the coordinator, and this node has not. The coordinator answers if it has ended.
+            // The sender has lost the coordinator, but this node has not. Check with the
+            // coordinator, which replies if the fencing has really ended.
             return out.send(id.by, Message::Records(known.into_iter().cloned().collect()));
         }
         let is_news = was_open || known.is_none();
-        // The target was confirmed off on another side of the cluster, and is running on this side.
+        // Another partition confirmed that the target is off, but the target is running in this
+        // one.
         if !was_open
             && record.proves_off()
             && cluster.is_running(&record.request.target)
@@ -69,9 +71,10 @@ impl Fencer {
         }
     }
 
-    /// Takes another member's copy of a record that only this node can change.
+    /// Handles another member's copy of a record that this node coordinates.
     fn receive_own_record(&mut self, from: NodeId, copy: Record, out: &mut Outbox<'_>) {
-        // An operator has asked that member for the same fencing. An earlier version only says that it is not held.
+        // Detect that an operator requested the same fencing on the sender. Older versions signal
+        // this only by marking a held record as pending.
         let is_claimed = copy.state == State::Pending
             && self.fencings.get(&copy.id).is_some_and(|fencing| {
                 fencing.is_held() || (fencing.request().by_cluster && !copy.request.by_cluster)
@@ -89,7 +92,8 @@ impl Fencer {
                     "the node daemon that coordinated it was restarted".to_owned(),
                     out,
                 );
-                // The copy can arrive before the first view, and its sender holds the target back until it ends.
+                // The sender may not be in the membership view yet. Reply directly, because it
+                // keeps resources off the target until the record ends.
                 if !self.context.cluster.others().any(|node| node == from) {
                     let ended = self.context.history.get(id).into_iter().cloned().collect();
                     out.send(from, Message::Records(ended));
@@ -98,7 +102,8 @@ impl Fencer {
         }
     }
 
-    /// Ends the records whose coordinator is lost. A controller that still wants the fencing asks again.
+    /// Fails the fencings whose coordinator was lost. If a fencing is still needed, the controller
+    /// requests it again.
     pub(super) fn fail_orphaned_records(&mut self, out: &mut Outbox<'_>) {
         let Context { cluster, history, .. } = &self.context;
         let orphaned = history.open().filter(|record| !cluster.is_present(record.id.by));
@@ -108,7 +113,8 @@ impl Fencer {
         }
     }
 
-    /// Voids the proofs for the boots that have joined since the former view: those boots are running.
+    /// Invalidates the fencing confirmations of nodes that have rejoined without a reboot since the
+    /// `former` membership view.
     pub(super) fn void_proofs_of_returned(&mut self, former: &View, out: &mut Outbox<'_>) {
         let Context { now, cluster, catalog, history, .. } = &mut self.context;
         let members = cluster.view().members.values();
@@ -140,7 +146,8 @@ impl Fencer {
         self.refute(&wrong, out);
     }
 
-    /// Refutes the proofs whose targets returned just afterwards and are still members.
+    /// Refutes the confirmations of targets that rejoined just after their fencing and are still
+    /// members after the grace period.
     pub(super) fn judge_recent_returns(&mut self, out: &mut Outbox<'_>) {
         let Context { now, cluster, history, .. } = &self.context;
         let mut due = self.recent_returns.take_due(now.monotonic);
@@ -150,7 +157,7 @@ impl Fencer {
         self.refute(&due, out);
     }
 
-    /// Marks proofs as wrong. One member raises the alarm for all, once for each target.
+    /// Marks fencing confirmations as wrong. Only one member logs a warning, once per target.
     fn refute(&mut self, proofs: &[FencingId], out: &mut Outbox<'_>) {
         let Context { cluster, history, .. } = &mut self.context;
         let mut alarms = BTreeMap::new();
@@ -166,11 +173,12 @@ impl Fencer {
         alarms.into_values().for_each(|alarm| out.push(Effect::Warn(alarm)));
     }
 
-    /// Ends a record whose coordinator is gone. If it was completing a reboot, one member takes that over.
+    /// Fails a fencing whose coordinator is gone. If it was powering the target back on after a
+    /// reboot, one member resumes that step.
     fn fail(&mut self, record: Record, why: String, out: &mut Outbox<'_>) {
         let Context { now, cluster, .. } = &self.context;
         let is_heir = record.id.by == cluster.me() || cluster.view().lowest() == Some(cluster.me());
-        // Without quorum this node would not hear of a later fencing of the same target.
+        // Without quorum, this node could miss a later fencing of the same target.
         let may_resume = is_heir
             && cluster.view().quorate
             && !self.context.is_being_fenced(&record.request.target.name);
@@ -181,10 +189,11 @@ impl Fencer {
         }
     }
 
-    /// Stores a record. Returns `true` if the fencing has ended with it.
+    /// Stores a record. Returns `true` if this update ends the fencing.
     fn store(&mut self, record: &Record, is_first_hand: bool, out: &mut Outbox<'_>) -> bool {
         if is_first_hand && record.has_ended() {
-            // A coordinator that has restarted does not withdraw its calls.
+            // Withdraw the calls locally, because a restarted coordinator no longer knows about
+            // them.
             self.jobs.withdraw(&self.context, |call| call.fencing == record.id, out);
         }
         let is_new = self.context.history.get(record.id).is_none();
@@ -200,7 +209,8 @@ impl Fencer {
         has_ended
     }
 
-    /// Voids the proofs that an unfencing undoes. If the node is lost again, it must be fenced again.
+    /// Invalidates the storage fencings that `unfencing` reverses. If the node is lost again, it
+    /// must be fenced again.
     fn lift_storage_fencings(&mut self, unfencing: &Record, out: &mut Outbox<'_>) {
         let Context { cluster, catalog, history, .. } = &mut self.context;
         let name = &unfencing.request.target.name;
@@ -215,7 +225,8 @@ impl Fencer {
         }
     }
 
-    /// Stops the selected unfencings of a node: they would bring back a node that counts as off.
+    /// Cancels the selected unfencings of a node, because they would restore a node that is
+    /// considered fenced.
     fn stop_unfencing(
         &mut self,
         name: &str,
@@ -238,7 +249,7 @@ impl Fencer {
         self.jobs.withdraw(context, is_unfencing, out);
     }
 
-    /// Acts on the end of a fencing, whichever member coordinated it.
+    /// Handles the end of a fencing, regardless of which member coordinated it.
     fn fencing_ended(&mut self, record: &Record, out: &mut Outbox<'_>) {
         if record.completes.is_some() {
             return;
@@ -259,8 +270,8 @@ impl Fencer {
     }
 }
 
-/// Returns `true` if another side of the cluster has cut a node off from its storage, and this side has been unfencing
-/// that node without knowing of it.
+/// Returns `true` if another partition cut a node off from its storage while this partition may
+/// have unfenced that node.
 fn may_be_undone(context: &Context, proof: &Record) -> bool {
     let is_unfencing = |other: &Record| {
         other.request.action == Action::On
@@ -275,7 +286,7 @@ fn may_be_undone(context: &Context, proof: &Record) -> bool {
         && context.history.all().any(is_unfencing)
 }
 
-/// Returns `true` unless an unfencing had ended before a fencing began.
+/// Returns `true` unless `unfencing` ended before `fencing` began.
 fn may_follow(unfencing: &Record, fencing: &Record) -> bool {
     unfencing.ended.is_none_or(|ended| ended > fencing.began)
 }

@@ -1,4 +1,4 @@
-//! The life of this node's fencings: accepts requests, starts fencings, advances them and records their end.
+//! The lifecycle of the fencings that this node coordinates, from the request to the final record.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,8 @@ use crate::core::outbox::Outbox;
 use crate::core::request::{Action, ClientId, FencingId, Request, Target};
 
 impl Fencer {
-    /// Takes a request. An earlier proof or a fencing in progress may satisfy it.
+    /// Handles a fencing request. An earlier confirmation or a fencing in progress may already
+    /// satisfy it.
     pub(super) fn fence(
         &mut self,
         client: Option<ClientId>,
@@ -65,7 +66,8 @@ impl Fencer {
         self.publish(record, out);
     }
 
-    /// Coordinates the fencing of the member that asks for it, and sends that member the record.
+    /// Coordinates a member's request to be fenced itself, and sends that member the record as an
+    /// acknowledgement.
     pub(super) fn take_over(&mut self, from: NodeId, request: Request, out: &mut Outbox<'_>) {
         let target = request.target.clone();
         if let Some(boot) = target.boot {
@@ -82,8 +84,11 @@ impl Fencer {
         }
     }
 
-    /// Takes over the fencing of an agent that runs on this node and has lost its coordinator. The target then stays
-    /// without resources until the agent ends, and the agent's success spares it a second fencing.
+    /// Adopts an agent that is running on this node and whose coordinator was lost. Returns `true`
+    /// if there was one.
+    ///
+    /// The target gets no resources until the agent exits. If the agent succeeds, no second fencing
+    /// is needed.
     pub(super) fn adopt_orphan(&mut self, out: &mut Outbox<'_>) -> bool {
         let is_orphaned = |id: FencingId| match self.context.history.get(id) {
             Some(record) => matches!(record.state, State::Failed(_)),
@@ -129,7 +134,8 @@ impl Fencer {
         self.publish(Record { proof, was_stopped, ..record }, out);
     }
 
-    /// Turns the cluster's fencing into an operator's, on whichever member coordinates it.
+    /// Marks a fencing as requested by an operator rather than by the cluster, regardless of which
+    /// member coordinates it.
     pub(super) fn claim_for_operator(&mut self, record: Record, out: &mut Outbox<'_>) {
         if let Some(fencing) = self.fencings.get_mut(&record.id) {
             fencing.claim_for_operator(self.context.now.monotonic);
@@ -138,7 +144,7 @@ impl Fencer {
         self.publish(Record { state: State::Pending, request, ..record }, out);
     }
 
-    /// Cancels the cluster's fencings that its new plan does not contain.
+    /// Cancels the fencings that the cluster requested but that its new plan no longer contains.
     pub(super) fn keep_wanted(&self, wanted: &BTreeSet<NodeId>, out: &mut Outbox<'_>) {
         for record in self.context.history.open() {
             let Request { target, action, by_cluster, .. } = &record.request;
@@ -149,7 +155,8 @@ impl Fencer {
         }
     }
 
-    /// Forgets ended fencings, and releases the held ones that are within the limit now.
+    /// Deletes finished fencings from the history, and releases the held fencings that are now
+    /// within the limit.
     pub(super) fn forget(&mut self, target: Option<&str>, out: &mut Outbox<'_>) {
         self.context.history.forget(target);
         self.release_held(|context, request| limit::hold_reason(context, request).is_none(), out);
@@ -169,7 +176,8 @@ impl Fencer {
             }
         }
         for record in released {
-            // A target that was lost meanwhile is spared if it comes back in time, like any lost node.
+            // If the target was lost in the meantime, treat it like any lost node, which is spared
+            // if it returns in time.
             let was_member = self.context.cluster.is_member(&record.request.target);
             self.publish(Record { was_member, state: State::Pending, ..record }, out);
         }
@@ -190,8 +198,8 @@ impl Fencer {
         let fencing = self.fencings.get_mut(&id)?;
         let record = self.context.history.get(id)?;
         let Some(ending) = fencing.advance(&self.context, out) else {
-            // The other members must know that a device acts, in case they are about to fence the same node. They
-            // must know which power supplies are off, in case this node is lost.
+            // Publish that a device is acting, in case another member is about to fence the same
+            // node. Also publish which power supplies are off, in case this node is lost.
             let device = fencing.acting_device().filter(|_| record.devices.is_empty());
             let interrupted = fencing.interrupted();
             if device.is_none() && interrupted == record.interrupted {
@@ -211,8 +219,9 @@ impl Fencer {
         Some(())
     }
 
-    /// Switches a power supply on that an unfinished fencing has left off, once its target is a member again. One
-    /// member does this for all. Returns `true` if it has begun.
+    /// Switches on the power supplies that an aborted fencing left off, once its target is a member
+    /// again. Only the member with the lowest ID does this. Returns `true` if it started the
+    /// operation.
     pub(super) fn restore_power(&mut self, out: &mut Outbox<'_>) -> bool {
         let context = &self.context;
         let cluster = &context.cluster;
@@ -289,7 +298,7 @@ fn satisfying_record<'a>(context: &'a Context, request: &Request) -> Option<&'a 
     })
 }
 
-/// Returns the reason why a node must not be switched on now, if the request asks for that.
+/// If `request` would switch a node on and that is unsafe now, returns the reason.
 fn refuse_unfencing(context: &Context, request: &Request) -> Option<String> {
     let (target, name) = (&request.target, &request.target.name);
     if request.action.ends_boot() {

@@ -1,4 +1,4 @@
-//! One call to a member to use a device, from the request to its result.
+//! Tracks a request for a member to run a fence device, from sending it to receiving the result.
 
 use model::{Monotonic, NodeId};
 
@@ -6,7 +6,7 @@ use crate::core::context::Context;
 use crate::core::interface::{Call, Message};
 use crate::core::outbox::Outbox;
 
-/// The time that messages may take, on top of the device's own time.
+/// The time allowed for message delivery, in addition to the device's timeout.
 const DELIVERY_MS: u64 = 5_000;
 
 /// A call whose result the coordinator has not processed yet. Every state has a deadline.
@@ -22,7 +22,8 @@ pub(super) struct OpenCall {
 
 #[derive(Clone, Copy, Debug)]
 enum CallState {
-    /// The device waits for its delay, or for other fencings. Each of them may take `turn_ms`.
+    /// The call is waiting for its delay or behind other fencings, each of which may take
+    /// `turn_ms`.
     Queued {
         since: Monotonic,
         turn_ms: u64,
@@ -31,13 +32,13 @@ enum CallState {
     Running,
 }
 
-/// The end of a call.
+/// The outcome of a call.
 pub(super) struct CallEnd {
     pub(super) member: NodeId,
     pub(super) result: Result<String, String>,
     /// `false` if the member has confirmed that no agent was started.
     pub(super) may_have_run: bool,
-    /// The member was lost or overdue, so its agent may have succeeded.
+    /// `true` if the member was lost or timed out, so its agent may have succeeded.
     pub(super) is_unknown: bool,
     pub(super) was_withdrawn: bool,
     /// The time by which the device had to finish.
@@ -45,13 +46,13 @@ pub(super) struct CallEnd {
 }
 
 impl OpenCall {
-    /// Returns a call whose agent is running and must end by `deadline`.
+    /// Creates a call whose agent is already running and must finish by `deadline`.
     pub(super) fn running(member: NodeId, call: Call, deadline: Monotonic) -> Self {
         let (state, deadline) = (CallState::Running, deadline + DELIVERY_MS);
         Self { member, call, state, deadline, is_withdrawn: false, result: None }
     }
 
-    /// Returns a call whose member will report when the agent starts.
+    /// Creates a call whose member will report when the agent starts.
     pub(super) fn queued(member: NodeId, call: Call, since: Monotonic, turn_ms: u64) -> Self {
         let state = CallState::Queued { since, turn_ms, repeat_at: since + DELIVERY_MS };
         Self { state, ..Self::running(member, call, since + turn_ms) }
@@ -70,7 +71,7 @@ impl OpenCall {
         matches!(self.state, CallState::Running).then_some(&self.call.device)
     }
 
-    /// Sends the call, or its withdrawal. The member ignores repetitions.
+    /// Sends the call or its withdrawal. The member ignores duplicates.
     pub(super) fn send(&self, out: &mut Outbox<'_>) {
         let Call { fencing, step, .. } = self.call;
         let message = match self.is_withdrawn {
@@ -80,7 +81,8 @@ impl OpenCall {
         out.send(self.member, message);
     }
 
-    /// Asks the member to start no further attempt. An agent that is switching the target off keeps its time.
+    /// Requests that the member start no further attempt. If an agent is already switching the
+    /// target off, its deadline is kept.
     pub(super) fn withdraw(&mut self, now: Monotonic, out: &mut Outbox<'_>) {
         if self.is_withdrawn || self.result.is_some() {
             return;
@@ -103,7 +105,8 @@ impl OpenCall {
         self.result = Some(result);
     }
 
-    /// Returns the end of the call if the result has arrived, the member is lost, or the deadline has passed.
+    /// Returns the outcome if the result has arrived, the member is lost, or the deadline has
+    /// passed.
     pub(super) fn poll(&mut self, context: &Context, out: &mut Outbox<'_>) -> Option<CallEnd> {
         let now = context.now.monotonic;
         let was_withdrawn = self.is_withdrawn;
@@ -125,7 +128,8 @@ impl OpenCall {
         Some(CallEnd { member, result, may_have_run, is_unknown, was_withdrawn, deadline })
     }
 
-    /// Repeats a queued call, and extends its deadline by one turn for each fencing that may be ahead of it.
+    /// Periodically resends a queued call, and extends its deadline by `turn_ms` for each fencing
+    /// that may be ahead of it.
     fn repeat_while_queued(&mut self, context: &Context, out: &mut Outbox<'_>) {
         let now = context.now.monotonic;
         let CallState::Queued { since, turn_ms, repeat_at } = &mut self.state else { return };

@@ -1,4 +1,4 @@
-//! The responses of all members to the question which devices they can use on the target.
+//! Collects the devices that each member can use to fence the target.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,10 @@ use crate::core::offers::{Offer, Offers};
 use crate::core::outbox::Outbox;
 use crate::core::request::{FencingId, Request};
 
-/// A member that sends no response within this time is not waited for.
+/// The time to wait for a member's first response.
 const RESPONSE_TIMEOUT_MS: u64 = 500;
 
-/// The latest response of each member that was asked.
+/// The latest response of each queried member.
 #[derive(Clone, Debug)]
 pub(super) struct OfferTable {
     responses: BTreeMap<NodeId, Option<Offers>>,
@@ -25,12 +25,12 @@ impl OfferTable {
         Self { responses: BTreeMap::new(), since }
     }
 
-    /// Returns the time at which the members were first asked.
+    /// Returns the time at which the members were first queried.
     pub(super) fn since(&self) -> Monotonic {
         self.since
     }
 
-    /// Asks the members that were not asked yet, and drops the responses of members that are gone.
+    /// Queries new members and drops the responses of members that have left.
     pub(super) fn ask_members(
         &mut self,
         context: &Context,
@@ -47,7 +47,7 @@ impl OfferTable {
         }
     }
 
-    /// Asks a member again whose connection is new, unless its response is complete.
+    /// Resends the query to a member that has reconnected, unless its response is complete.
     pub(super) fn ask_again(
         &self,
         node: NodeId,
@@ -66,7 +66,7 @@ impl OfferTable {
         }
     }
 
-    /// Returns `true` if every member has responded completely or has had its time.
+    /// Returns `true` if every member has sent a complete response or has timed out.
     pub(super) fn is_complete(&self, now: Monotonic, request: &Request) -> bool {
         let waited = now.since(self.since);
         self.responses.values().all(|response| match response {
@@ -79,12 +79,13 @@ impl OfferTable {
         self.answered().flat_map(|(node, offers)| offers.devices.iter().map(move |one| (node, one)))
     }
 
-    /// Returns `true` if any member's offer of this device passes the test.
+    /// Returns `true` if any member's offer of `device` satisfies `test`.
     pub(super) fn any(&self, device: &str, test: impl Fn(&Offer) -> bool) -> bool {
         self.all().any(|(_, offer)| offer.device == device && test(offer))
     }
 
-    /// Returns the errors of agents that could not check the target: for one device, or for all.
+    /// Returns the errors of agents that could not check the target. If `only` is set, returns only
+    /// the errors of that device.
     pub(super) fn failures(&self, context: &Context, only: Option<&str>) -> Vec<String> {
         let all = self.answered().flat_map(|(node, offers)| {
             offers.failures.iter().map(move |(device, why)| (node, device, why))

@@ -1,4 +1,4 @@
-//! Selects the devices that act next.
+//! Selects the next devices to try.
 
 use std::collections::BTreeSet;
 
@@ -8,17 +8,17 @@ use crate::core::device;
 use crate::core::history::{Record, State};
 use crate::core::request::{Action, Request};
 
-/// A lost member has noticed its loss and stopped its unfencing agent after this time.
+/// The time that a lost member needs to notice the loss and stop its unfencing agent.
 const UNFENCING_STOP_MS: u64 = 500;
 
-/// A fencing waits no longer than this for the end of an unfencing.
+/// The maximum time that a fencing waits for an unfencing to end.
 const UNFENCING_WAIT_MAX_MS: u64 = 10_000;
 
 /// The result of [`Selection::next`].
 pub(super) enum Choice {
     /// These devices together fence the target.
     Devices(Vec<String>),
-    /// Responses of members are outstanding, or an unfencing is being stopped.
+    /// Some members have not responded yet, or an unfencing is being stopped.
     Wait,
     Exhausted,
 }
@@ -27,7 +27,7 @@ pub(super) enum Choice {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Selection {
     levels_tried: usize,
-    /// Used if the target has no levels.
+    /// The devices that have been tried. Only used if the target has no topology levels.
     devices_tried: BTreeSet<String>,
     failures: Vec<String>,
 }
@@ -56,7 +56,8 @@ impl Selection {
         }
     }
 
-    /// Selects all devices that cut off storage: a node needs its access back from each of them.
+    /// Selects all devices that support unfencing, because each of them must restore the node's
+    /// access.
     fn unfencing_devices(&mut self, offers: &OfferTable, is_complete: bool) -> Choice {
         if !is_complete {
             return Choice::Wait;
@@ -181,8 +182,11 @@ fn awaits_unfencing(context: &Context, request: &Request, offers: &OfferTable) -
         && context.history.all().filter(is_unfencing).any(may_act)
 }
 
-/// Returns the reason not to use a device whose last success on this target was false. Each further use could
-/// switch off another host. An operator may still try it on a member, which shows whether it is right now.
+/// Returns a reason to skip `device` if its last reported success on this target proved false.
+/// Using it again could power off another host.
+///
+/// An operator may still use the device on a current member, because the result can then be
+/// verified.
 fn distrust(context: &Context, request: &Request, device: &str) -> Option<String> {
     let Request { target, by_cluster, action, .. } = request;
     let Context { cluster, catalog, history, .. } = context;
@@ -197,7 +201,7 @@ fn distrust(context: &Context, request: &Request, device: &str) -> Option<String
             record.request.action.ends_boot() && record.devices.iter().any(|one| one == device);
         let is_unchanged = match record.parameters.get(device) {
             Some(then) => digest.as_ref() == Some(then),
-            // An earlier version does not record the parameters.
+            // Older versions do not record the parameters.
             None => catalog.changed_at(device).is_none_or(|changed| record.ended > Some(changed)),
         };
         ((was_disproved || has_acted)

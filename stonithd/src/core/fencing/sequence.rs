@@ -1,4 +1,4 @@
-//! The uses of devices that belong together: one fencing level, or the `on` steps after it.
+//! A sequence of device actions: either one topology level, or the `on` steps that follow it.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use super::offer_table::OfferTable;
 use crate::core::offers::Offer;
 use crate::core::request::{Action, Request};
 
-/// One use of a device.
+/// One action on one device.
 #[derive(Clone, Debug)]
 pub(super) struct Step {
     pub(super) device: String,
@@ -19,9 +19,10 @@ pub(super) struct Step {
 /// The effect of a successful step on the target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StepEffect {
-    /// The target loses its power. Nothing more is to be done with this device.
+    /// The target loses power, and no `on` step follows.
     CutsPower,
-    /// The target loses its power, and the device can be switched on again: to complete a reboot, or to spare the target.
+    /// The target loses power. A later `on` step can restore it, to complete a reboot or to abort
+    /// the fencing.
     InterruptsPower,
     /// The target loses its storage or network, and keeps running.
     CutsStorage,
@@ -30,17 +31,18 @@ pub(super) enum StepEffect {
 }
 
 impl StepEffect {
-    /// Returns `true` if the target must go silent after such a step.
+    /// Returns `true` if the target must stop responding after this step.
     pub(super) fn silences(self) -> bool {
         matches!(self, Self::CutsPower | Self::InterruptsPower)
     }
 }
 
-/// Steps that run one after another, each on the first member that succeeds with it.
+/// A list of steps that run in order. Each step is tried on one member after another until it
+/// succeeds.
 #[derive(Clone, Debug)]
 pub(super) struct Sequence {
     steps: Vec<Step>,
-    /// The number of steps that are over.
+    /// The number of finished steps.
     position: usize,
     /// The members that have failed at the current step.
     failed_members: BTreeSet<NodeId>,
@@ -103,7 +105,7 @@ impl Sequence {
         self.failed_members.insert(member);
     }
 
-    /// Returns the best member for the current step among those that have not failed at it.
+    /// Returns the best member for the current step, excluding those on which the step has failed.
     pub(super) fn next_member<'a>(
         &self,
         me: NodeId,

@@ -123,7 +123,7 @@ fn a_check_obeys_the_action_limit_and_gives_way_to_a_fencing() {
     world.run(61_000);
     world.view(&[NodeId(1)]);
     world.takes_ms = 50_000;
-    // n4 is not in the old list, so the agent lists again, and hangs.
+    // n4 is not in the cached list, so `list` runs again and hangs.
     world.fence(1, request(4, Action::Off, true));
     world.fence(1, request(3, Action::Off, true));
     assert!(world.run_until_used(1) <= 50);
@@ -176,7 +176,7 @@ fn a_member_that_never_starts_its_call_is_given_up() {
     let mut world = without_third(&[("a", "pcmk_host_check=none|pcmk_delay_base=1s")], &[]);
     world.tell(NodeId(2), Event::Active(vec!["a".to_owned()]));
     world.fence(1, request(3, Action::Off, true));
-    // n2 hangs, and stays a member.
+    // n2 hangs but stays a member.
     world.cut_off.insert(NodeId(2));
     world.fencers.remove(&NodeId(2));
     assert_eq!(world.run_until_used(1), 61_000 + 5_000 + 1_000);

@@ -1,4 +1,4 @@
-//! Stories of fencers that talk to each other, with devices that do what a story says.
+//! Basic fencing scenarios with several fencers and scripted devices.
 
 use model::{BootId, Incarnation, NodeId};
 
@@ -17,7 +17,7 @@ fn a_device_that_acts_is_a_proof_for_all_members() {
     for member in [1, 2] {
         assert_eq!(world.ends(member), ["n3 off: f on n1 confirms 'reboot': Success"]);
     }
-    // a new DC that wants the same is told at once
+    // A new DC that requests the same fencing gets the result immediately.
     world.fence(2, request(3, Action::Reboot, true));
     assert_eq!(world.used.len(), 1);
     assert_eq!(world.ends(2).len(), 2);
@@ -53,7 +53,7 @@ fn what_gets_lost_with_a_link_is_said_again_and_done_once() {
     world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
     world.takes_ms = 500;
     world.fence(1, request(3, Action::Off, true));
-    // from now on half of all messages get lost
+    // From now on, half of all messages are lost.
     world.loses = true;
     for _ in 0..20 {
         world.run(300);
@@ -122,7 +122,7 @@ fn with_several_devices_all_are_off_before_one_is_on_again() {
     world.fence(1, request(2, Action::Reboot, true));
     world.run(10_000);
     let used: Vec<&str> = world.used.iter().map(String::as_str).collect();
-    // the target itself is the last choice; each device is tried twice
+    // The target itself is the last choice. Each device is tried twice.
     assert_eq!(used[..2], ["a reboot n2 on n1"; 2]);
     assert_eq!(used[2..4], ["a reboot n2 on n2"; 2]);
     assert_eq!(used[4..6], ["b off n2 on n1", "c off n2 on n1"]);
@@ -174,7 +174,7 @@ fn a_node_that_was_confirmed_off_by_mistake_is_fenced_when_it_is_lost_again() {
     let event = Event::Confirm { target: target(3), client: "stonith_admin".to_owned() };
     world.tell(NodeId(1), event);
     assert!([1, 2].iter().all(|member| world.fencers[&NodeId(*member)].is_off(&target(3))));
-    // the cable is plugged in again
+    // The network cable is plugged in again.
     world.view(&all);
     assert_eq!(world.warnings.len(), 1, "{:?}", world.warnings);
     assert!(world.warnings[0].contains("n3 was never off"), "{:?}", world.warnings);
@@ -202,7 +202,7 @@ fn one_broken_agent_cannot_have_the_whole_cluster_fenced() {
         "{:?}",
         world.warnings
     );
-    // one that is lost serves nobody, and is fenced all the same
+    // The limit does not apply to a lost node.
     world.fence(1, request(5, Action::Reboot, true));
     world.run(1_000);
     assert_eq!(world.used.len(), 2);
@@ -217,7 +217,7 @@ fn a_target_that_has_started_again_need_not_be_fenced() {
     let mut world = World::new(3, &config(&[("f", "pcmk_host_check=none")], ""));
     world.fence(1, request(2, Action::Reboot, true));
     world.run(1_000);
-    // it waits for an operator, and starts again meanwhile
+    // The fencing is held for an operator, and the target reboots in the meantime.
     world.fence(1, request(3, Action::Reboot, true));
     world.boots.insert(NodeId(3), BootId(33));
     world.view(&[1, 2, 3].map(NodeId));
@@ -258,7 +258,7 @@ fn a_lost_node_without_a_device_is_off_when_its_watchdog_must_have_reset_it() {
     assert_eq!((&record.state, &*record.devices), (&State::Done, &["watchdog".to_owned()][..]));
     assert!(record.proof.contains("n3 has been lost for 10 s"), "{}", record.proof);
 
-    // n2 has promised nothing
+    // n2 has announced no watchdog.
     world.view(&[NodeId(1)]);
     world.fence(1, request(2, Action::Reboot, true));
     world.run(60_000);

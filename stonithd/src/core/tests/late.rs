@@ -11,7 +11,8 @@ fn members(world: &mut World, members: &[u32]) {
     world.view(&members.iter().copied().map(NodeId).collect::<Vec<_>>());
 }
 
-/// Returns a cluster of four in which `n2` has been running an agent of four seconds on the lost `n4` for one second.
+/// Returns a four-node cluster in which `n2` is one second into a four-second fencing of the lost
+/// `n4`.
 fn acting() -> World {
     let mut world = World::new(4, &config(ANY, ""));
     world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));

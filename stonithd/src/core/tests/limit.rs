@@ -5,7 +5,8 @@ use model::{BootId, NodeId};
 use crate::core::testing::{World, config, request};
 use crate::core::{Action, Event};
 
-/// A cluster in which one member was fenced and the fencing of another one waits for an operator.
+/// Returns a cluster in which one member was fenced and the fencing of another is held for an
+/// operator.
 fn held() -> World {
     let mut world = World::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
     world.fence(1, request(2, Action::Reboot, true));
@@ -23,7 +24,7 @@ fn who_waits_for_an_operator_and_is_lost_is_fenced() {
     world.view(&[1, 2, 4].map(NodeId));
     world.run(1_000);
     assert_eq!(world.used[1..], ["f reboot n3 on n1"]);
-    // that was no member that the cluster had fenced: another one may be
+    // The lost node does not count toward the limit, so another member may be fenced.
     world.boots.insert(NodeId(3), BootId(33));
     world.view(&[1, 2, 3, 4].map(NodeId));
     world.tell(NodeId(1), Event::Forget { target: Some("n2".to_owned()) });
@@ -35,7 +36,7 @@ fn who_waits_for_an_operator_and_is_lost_is_fenced() {
 #[test]
 fn who_waits_for_an_operator_and_is_not_to_be_fenced_any_more_is_left_alone() {
     let mut world = held();
-    // the agent is repaired, and the failure cleaned up
+    // The resource agent is fixed and the failure is cleaned up.
     world.tell(NodeId(1), Event::Wanted([].into()));
     world.tell(NodeId(1), Event::Forget { target: None });
     world.run(10_000);

@@ -1,4 +1,4 @@
-//! Stories of fencings that meet others, or changes of the cluster, before they are done.
+//! Tests of fencings that overlap with other fencings or with membership changes.
 
 use model::NodeId;
 
@@ -31,7 +31,7 @@ fn a_node_that_is_fenced_is_not_switched_on_by_what_was_begun_before() {
         assert_eq!(world.used[1], "f off n3 on n2");
         let acting: Vec<&str> = world.running.iter().map(|(.., d)| d.action.as_str()).collect();
         assert_eq!(acting, ["off"], "the other one has ended");
-        // nor does anything begin meanwhile, or afterwards
+        // No new unfencing starts during or after the fencing.
         world.fence(2, request(3, Action::On, false));
         world.run(5_000);
         world.fence(2, request(3, Action::On, true));
@@ -104,10 +104,10 @@ fn a_short_split_does_not_make_a_fencing_fail_that_goes_on() {
     assert_eq!(world.ends(2), ["n3 stays: n1 was lost, which coordinated it"]);
     world.cut_off.clear();
     members(&mut world, &[1, 2]);
-    // what the other one supposes comes first
+    // The record that n2 presumes to have failed arrives first.
     world.connect(2, 1);
     assert_eq!(world.ends(1), [""; 0]);
-    // whoever still wants it has it already
+    // A second request joins the fencing in progress.
     world.fence(2, request(3, Action::Off, true));
     world.run(5_000);
     assert_eq!(world.used, ["f off n3 on n1"]);
@@ -124,12 +124,12 @@ fn a_device_may_take_its_time_once_it_has_begun() {
     world.fence(1, request(2, Action::Off, true));
     world.fence(1, request(3, Action::Off, true));
     world.run(10_000);
-    // one agent at a time, also for the one that came first and had to wait
+    // Only one agent runs at a time, even though the delayed request came first.
     assert_eq!(world.used, ["f off n3 on n4"]);
     world.run(170_000);
     assert_eq!(world.used, ["f off n3 on n4", "f off n2 on n4"]);
     assert_eq!(world.ends(1).len(), 2);
-    // as long as the operator allows it
+    // The operator's longer timeout is honored.
     world.takes_ms = 200_000;
     let devices = [("f", "pcmk_host_check=none")];
     world.tell(NodeId(1), Event::Config(config(&devices, "")));
@@ -201,7 +201,7 @@ fn a_target_that_starts_again_while_a_device_waits_its_delay_is_left_alone() {
 #[test]
 fn a_target_that_asks_for_its_fencing_is_not_taken_for_one_that_started_again() {
     let mut world = World::new(3, &config(ANY, ""));
-    // it has started again, and the others have yet to see that
+    // The target has rebooted, but the other members have not noticed yet.
     let boot = Some(model::BootId(33));
     let request = request(3, Action::Reboot, false);
     let request = Request { target: Target { boot, ..request.target.clone() }, ..request };

@@ -1,4 +1,4 @@
-//! Tests of fencings that become needless or double when members meet again.
+//! Tests of fencings that become unnecessary or duplicated when partitions merge.
 
 use model::NodeId;
 
@@ -7,7 +7,7 @@ use crate::core::{Action, Event};
 
 const SLOW: &[(&str, &str)] = &[("f", "pcmk_host_check=none|pcmk_delay_base=2s")];
 
-/// Has all nodes but the fourth hear each other again.
+/// Reconnects all nodes except `n4`.
 fn heal(world: &mut World) {
     world.view(&[1, 2, 3].map(NodeId));
     for (one, other) in [(1, 2), (1, 3), (2, 3)] {
@@ -15,7 +15,8 @@ fn heal(world: &mut World) {
     }
 }
 
-/// Two members that do not hear each other have the fourth node fenced, the second one that much earlier.
+/// Returns a split cluster in which `n1` and `n2` both fence `n4`. `n2` starts `earlier_ms` before
+/// `n1`.
 fn two_coordinators(earlier_ms: u64) -> World {
     let mut world = World::new(4, &config(SLOW, ""));
     world.split(&[1], &[2, 3]);
@@ -46,7 +47,7 @@ fn who_let_another_member_go_first_goes_on_when_that_fails() {
     world.answer = |_| Err("no route".to_owned());
     heal(&mut world);
     world.run(60_000);
-    // each has three members try twice
+    // Each of the two coordinators tries three members twice.
     assert_eq!(world.used.len(), 12, "{:?}", world.used);
 }
 
@@ -61,7 +62,7 @@ fn a_pair_that_meets_again_before_a_device_has_begun_lives_on() {
     world.run(20_000);
     assert_eq!(world.used, [""; 0]);
     assert!(world.ends(1).contains(&"n2 stays: n2 is back, and no device had begun".to_owned()));
-    // one that is a member when that is decided is fenced
+    // A node that is a member at the time of the request is fenced.
     world.fence(1, request(2, Action::Reboot, true));
     world.run(5_000);
     assert_eq!(world.used, ["f reboot n2 on n1"]);
@@ -76,7 +77,7 @@ fn what_the_cluster_wants_no_more_is_done_only_if_an_operator_wants_it() {
         if let Some(member) = operator {
             world.fence(member, request(4, Action::Reboot, false));
         }
-        // another node is the DC by now, and has fencing switched off
+        // Another node is now the DC, and its plan contains no fencing.
         world.tell(NodeId(1), Event::Wanted([].into()));
         world.run(20_000);
         assert_eq!(world.used.len(), used, "{operator:?}: {:?}", world.used);
@@ -114,7 +115,7 @@ fn a_member_that_another_side_has_confirmed_off_is_not_off() {
             assert!(!world.fencers[&NodeId(member)].is_off(&target(3)), "{member} says so");
         }
         assert!(world.ends(2).is_empty(), "{:?}", world.ends(2));
-        // nothing but a device ends what runs there
+        // A new request must run a device.
         world.fence(2, request(3, Action::Reboot, true));
         world.run(10_000);
         assert_eq!(world.used, ["f reboot n3 on n2"]);

@@ -1,4 +1,4 @@
-//! Tests of devices that report success while their target keeps answering.
+//! Tests of devices that report success while their target keeps responding.
 
 use model::{BootId, NodeId};
 
@@ -10,7 +10,7 @@ const TWO: &[(&str, &str)] = &[("a", "pcmk_host_check=none"), ("b", "pcmk_host_c
 const LEVELS: &str = "<fencing-topology><fencing-level id='l1' target='n3' index='1' devices='a'/>\
     <fencing-level id='l2' target='n3' index='2' devices='b'/></fencing-topology>";
 
-/// A cluster whose first device acts on another host.
+/// Returns a cluster whose first device acts on the wrong host.
 fn world(more: &str) -> World {
     let mut world = World::new(3, &config(TWO, more));
     world.wrong = ["a".to_owned()].into();
@@ -53,11 +53,11 @@ fn a_device_that_was_wrong_strikes_another_host_only_once() {
     for by in [1, 2] {
         world.fence(by, request(3, Action::Reboot, true));
         world.run(100_000);
-        // whoever decides next may have started later than the device was configured
+        // The next coordinator may have started after the device was configured.
         world.restart(2, &config(&devices, ""));
         world.connect(1, 2);
     }
-    // nor does its word count when the node is lost
+    // The device is also distrusted after the node is lost.
     world.view(&[1, 2].map(NodeId));
     for by_cluster in [true, false] {
         world.fence(1, request(3, Action::Reboot, by_cluster));
@@ -66,7 +66,7 @@ fn a_device_that_was_wrong_strikes_another_host_only_once() {
     assert_eq!(world.used, ["a reboot n3 on n1"]);
     let last = world.ends(1).pop().unwrap();
     assert!(last.starts_with("n3 stays: a is not used, because n3 went on answering"), "{last}");
-    // somebody has found the right outlet
+    // The administrator configures the correct outlet.
     world.wrong.clear();
     let mended = config(&[("a", "pcmk_host_check=none|pcmk_host_map=n3:7")], "");
     world.tell(NodeId(1), Event::Config(mended));
@@ -100,7 +100,7 @@ fn a_target_that_comes_back_in_another_boot_was_off() {
     let mut world = world("");
     world.fence(1, request(3, Action::Reboot, true));
     world.run(5_000);
-    // it was so quick that nobody has missed it
+    // The target reboots so quickly that it never leaves the membership.
     world.boots.insert(NodeId(3), BootId(33));
     world.view(&[1, 2, 3].map(NodeId));
     assert_eq!(world.ends(2), ["n3 off: a on n1 confirms 'reboot': Success"]);
@@ -140,7 +140,7 @@ fn who_loses_its_storage_may_stay_a_member() {
         }
         assert_eq!(world.used, ["a off n3 on n1"; 2]);
         assert_eq!(world.ends(2), ["n3 off: a on n1 confirms 'off': Success"; 2]);
-        // and gets it back
+        // Unfencing restores the target's storage access.
         world.fence(1, request(3, Action::On, false));
         world.run(200);
         assert_eq!(world.ends(2).len(), 3, "{:?}", world.ends(2));

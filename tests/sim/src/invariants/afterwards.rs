@@ -1,5 +1,5 @@
-//! Invariant 6: after faults end there is one view, one DC, one document, and all resources are
-//! where the policy puts them.
+//! Invariant 6: after the faults end, all nodes agree on the membership view, the DC and the CIB,
+//! and all resources run where the scheduler places them.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use node::core::NodeCore;
 use crate::host::Host;
 use crate::setting::RESOURCES;
 
-/// Returns `true` if all nodes are in one view, follow one DC, and that DC has nothing to do.
+/// Returns `true` if all nodes share one membership view and one DC, and the DC is idle.
 pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> Now) -> bool {
     let daemon = |node: &NodeId| hosts.get(node)?.core.as_ref().map(|life| &life.core);
     let Some(dc) = hosts.keys().next().and_then(daemon).and_then(NodeCore::dc) else {
@@ -20,7 +20,7 @@ pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> No
     };
     let Some(leader) = daemon(&dc) else { return false };
     let follows = |core: &NodeCore| core.dc() == Some(dc) && core.view() == leader.view();
-    // a fencing that has failed is tried again after a pause
+    // A failed fencing is retried after a delay, so the DC is not idle while it waits.
     let is_fencing = |why: &Waiting| matches!(why, Waiting::Fencing { .. });
     leader.controller().duty() == Duty::Dc
         && leader.controller().is_idle()
@@ -30,7 +30,7 @@ pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> No
         && !leader.controller().waiting(now(dc)).iter().any(is_fencing)
 }
 
-/// Says why the cluster is not whole yet.
+/// Checks that the cluster is healthy, and returns the reason if it is not.
 pub(crate) fn check(
     hosts: &BTreeMap<NodeId, Host>,
     now: impl Fn(NodeId) -> Now,
@@ -44,7 +44,7 @@ pub(crate) fn check(
         if life.core.is_leaving() || host.hang.is_some() {
             return Err(format!("n{id} is leaving or hangs"));
         }
-        // a node may get its first unfencing only with its first resource
+        // A node may not be unfenced until it starts its first resource.
         let runs_any = RESOURCES.iter().any(|name| host.active.contains(&ResourceId::from(*name)));
         if !host.has_storage && (host.cut_off_at.is_some() || runs_any) {
             return Err(format!("n{id} has no storage"));
@@ -116,7 +116,7 @@ pub(crate) fn check_resources(hosts: &BTreeMap<NodeId, Host>) -> Result<(), Stri
     Ok(())
 }
 
-/// Checks that the policy wants nothing changed: the document the DC has leads to an empty plan.
+/// Checks that the scheduler produces an empty plan for the DC's CIB.
 pub(crate) fn check_policy(
     hosts: &BTreeMap<NodeId, Host>,
     now: impl Fn(NodeId) -> model::WallTime,

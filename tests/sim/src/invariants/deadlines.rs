@@ -1,17 +1,18 @@
 //! Invariant 10: every wait on another process or node has a deadline and a defined result.
 //!
-//! The monitors of a half-dead member report nothing, so its dead resources look alive. The cluster
-//! must end that state by itself: restart the executor, or fence the node.
+//! The monitors of a hung member report nothing, so its failed resources appear healthy. The
+//! cluster must resolve this by restarting the executor or fencing the node.
 //!
 //! Exemptions:
-//! - The time counts from the end of the last other fault, because that fault may have taken the quorum
-//!   or the fence device. It also counts from the start of the node daemon, which may take a minute.
-//! - The operator reboots a half-dead node without resources. If it has never joined, the cluster goes
-//!   on without it instead of fencing it, because each boot could have the same fault.
-//! - The operator repairs the firewall of a node that no other one can replace: a DC that is the only
-//!   voter, and the node with the tie breaker in a pair with watchdogs alone. The same holds for a
-//!   pair in maintenance mode, which fences nobody, and for one whose other node has restarted since, and
-//!   so cannot know that it has the newest log.
+//! - The time limit counts from the end of the last other fault, which may have disabled quorum or
+//!   the fence device. It also restarts with the node daemon, whose startup may take a minute.
+//! - The operator reboots a hung node that has no resources. If that node never joined, the cluster
+//!   ignores it instead of fencing it, because every boot could have the same fault.
+//! - The operator repairs the firewall of an irreplaceable node: a DC that is the only voter, or
+//!   the tie breaker of a two-node cluster that has only watchdogs.
+//! - The operator also repairs the firewall in a two-node cluster that is in maintenance mode,
+//!   which prevents fencing, or whose other node has restarted and cannot know whether its
+//!   replicated log is current.
 
 use std::collections::BTreeMap;
 
@@ -19,10 +20,10 @@ use model::NodeId;
 
 use crate::host::Host;
 
-/// The longest time for which the cluster may tolerate a half-dead member.
+/// The maximum time for which the cluster may tolerate a hung member.
 const LIMIT_MS: u64 = 120_000;
 
-/// The time after which the operator reboots a half-dead node without resources.
+/// The time after which the operator reboots a hung node that has no resources.
 pub(crate) const EMPTY_NODE_MS: u64 = 75_000;
 
 /// Checks that no hang has lasted too long.

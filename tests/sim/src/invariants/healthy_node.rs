@@ -1,20 +1,24 @@
-//! Invariant 9: a node that no fault has touched is never fenced, and one failure causes at most one
+//! Invariant 9: a node unaffected by faults is never fenced, and one failure causes at most one
 //! fencing of a node.
 //!
 //! [`Causes`] records the faults since the cluster last settled. A fencing counts when it takes
-//! effect: a device or sbd switches a host off, resets it or takes its storage.
+//! effect, that is, when a device or sbd powers off a host, resets it or revokes its storage
+//! access.
 //!
 //! Exemptions:
-//! - Until the cluster has settled for the first time, all nodes count as touched. A node that is
-//!   late for the first start is fenced by design.
-//! - A fault between two equal sides touches both, because nobody can tell which side has it.
-//! - Cuts touch each node that they part from the majority. The others cannot tell it from a lost one.
-//! - With watchdogs only, a node without quorum must reset itself. If faults have touched half of the
-//!   nodes, they touch all.
-//! - Each further fault, on any node, permits one more fencing of a touched node. It may have
-//!   destroyed the confirmation of the first one.
-//! - A reset that no living node has ordered is such a further fault: that by a watchdog beside shared
-//!   disks, and that by a device whose agent's host is gone.
+//! - Until the cluster first settles, all nodes count as affected. A node that is late for the
+//!   first start is fenced by design.
+//! - A split into two equal sides affects both, because neither can be identified as the faulty
+//!   one.
+//! - Network cuts affect every node that they separate from the majority, because such a node
+//!   appears lost.
+//! - With watchdog-only fencing, a node without quorum must reset itself. Faults that affect half
+//!   of the nodes therefore affect all.
+//! - Each further fault, on any node, permits one more fencing of an affected node, because the
+//!   first confirmation may have been lost.
+//! - A reset that no running node is waiting for counts as a further fault. This applies to a
+//!   watchdog reset in a cluster with shared disks, and to a device that acts after its agent's
+//!   host has failed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,17 +27,17 @@ use model::NodeId;
 /// The effect of a fault on its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Harm {
-    /// The fault is never a reason to fence the node.
+    /// The fault never justifies fencing the node.
     None,
-    /// Like `None`, and the cluster leaves resources alone for a while.
+    /// Like `None`, but resources are unmanaged for a while.
     Unmanaged,
-    /// The fault is a reason only together with another one.
+    /// The fault justifies fencing only in combination with another fault.
     Slight,
-    /// Like `Slight`, and alone it must not change any resource.
+    /// Like `Slight`, but on its own the fault must not change any resource.
     Restart,
-    /// The fault is a reason to fence the node.
+    /// The fault justifies fencing the node.
     Serious,
-    /// Like `Serious`, and the node misses all its peers.
+    /// Like `Serious`, and the node loses contact with all its peers.
     Absence,
 }
 
@@ -45,7 +49,8 @@ pub(crate) struct Causes {
     harms: Vec<(NodeId, Harm)>,
     touched: BTreeSet<NodeId>,
     fencings: BTreeMap<NodeId, u64>,
-    /// All resources ran when the cluster settled, and only injected faults can change that.
+    /// `true` if all resources were running when the cluster settled and only injected faults can
+    /// change that.
     was_steady: bool,
 }
 
@@ -55,7 +60,7 @@ impl Causes {
         Self { faults: 1, touched: nodes.iter().copied().collect(), ..Self::default() }
     }
 
-    /// Forgets all faults; returns `true` if there were any.
+    /// Clears all recorded faults and returns `true` if there were any.
     pub(crate) fn settle(&mut self, is_steady: bool) -> bool {
         std::mem::replace(self, Self { was_steady: is_steady, ..Self::default() }).faults > 0
     }
@@ -75,12 +80,12 @@ impl Causes {
         self.faults += 1;
     }
 
-    /// Records that a fault is a reason to fence `node`.
+    /// Marks `node` as affected by a fault that justifies fencing it.
     pub(crate) fn touch(&mut self, node: NodeId) {
         self.touched.insert(node);
     }
 
-    /// Touches `node` if faults on other nodes may have cost it the quorum.
+    /// Marks `node` as affected if faults on other nodes may have cost it quorum.
     pub(crate) fn excuse_lost_quorum(&mut self, node: NodeId, nodes: usize) {
         let harmed = self.harms.iter().map(|(node, _)| *node);
         let mut away: BTreeSet<NodeId> = harmed.filter(|node| self.is_touched(*node)).collect();
@@ -99,7 +104,7 @@ impl Causes {
         self.touched.contains(&node) || (is_slightly_harmed && self.faults > 1)
     }
 
-    /// Returns the only fault of a steady cluster, if there is exactly one.
+    /// Returns the fault if the cluster was steady and has had exactly one fault since.
     pub(super) fn only_fault(&self) -> Option<(NodeId, Harm)> {
         self.harms.first().copied().filter(|_| self.was_steady && self.faults == 1)
     }

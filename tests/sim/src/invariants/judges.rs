@@ -1,22 +1,24 @@
-//! Invariant 11: a node that was itself paused or isolated does not judge the others.
+//! Invariant 11: a node that was itself paused or isolated does not act against healthy nodes.
 //!
-//! Such a node must not run a fence agent against a node that no fault has touched. Nor may it form a
-//! view with quorum that excludes such a node.
+//! Such a node must not run a fence agent against a node unaffected by faults, or form a quorate
+//! membership view that excludes one.
 //!
 //! Exemptions:
-//! - Views of a pair are not checked. Each node has quorum alone there, so a node that wakes may have a
-//!   view of its own until the two merge.
-//! - Nor is a view that follows one of two members: neither of them can tell whose fault it is.
-//! - A view takes nothing from a node that has no quorum anyway. That node must still not be fenced.
-//! - A view that is replaced before the loop takes it is not checked. A node that wakes passes through
-//!   such views while it reads old heartbeats.
+//! - Views in a two-node cluster are not checked. Each node has quorum alone, so a resumed node may
+//!   have its own view until the two merge.
+//! - A view that follows a two-member view is not checked, because neither member can tell which
+//!   one is faulty.
+//! - A view may exclude a node that has no quorum anyway. That node must still not be fenced.
+//! - A view that is replaced before the main loop receives it is not checked. A resumed node passes
+//!   through such views while it processes old heartbeats.
 
 use model::{NodeId, View};
 
 use super::healthy_node::{Causes, Harm};
 
 impl Causes {
-    /// Checks a measure of `judge` against `accused`.
+    /// Checks that `judge`, if it was paused or isolated, acts against `accused` only if a fault
+    /// has affected `accused`.
     pub(crate) fn check_judge(
         &self,
         judge: NodeId,
@@ -31,7 +33,7 @@ impl Causes {
         Ok(())
     }
 
-    /// Checks a view of `judge` that no longer contains `lost`.
+    /// Checks that `judge` may form a membership view without the node `lost`.
     pub(crate) fn check_view(
         &self,
         judge: NodeId,

@@ -1,13 +1,14 @@
 //! Invariant 3: an acknowledged configuration write is never lost.
 //!
-//! It holds without fencing too, because in these runs no survivor of a pair goes on alone.
+//! This also holds without fencing, because the simulator never lets the survivor of such a
+//! two-node cluster continue alone.
 
 use std::collections::BTreeSet;
 
 use cib::Element;
 use model::NodeId;
 
-/// Checks that every acknowledged write stands in a node's document.
+/// Checks that a node's CIB contains every acknowledged write.
 pub(crate) fn check(
     acknowledged: &BTreeSet<u64>,
     node: NodeId,
@@ -21,7 +22,7 @@ pub(crate) fn check(
     Err(format!("invariant 3: n{node} lacks acknowledged writes: {missing:?}"))
 }
 
-/// Returns the id of the element that a write makes.
+/// Returns the id of the element that a write creates.
 pub(crate) fn id(write: u64) -> String {
     format!("write-{write}")
 }

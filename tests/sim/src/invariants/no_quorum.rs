@@ -1,10 +1,10 @@
 //! Invariant 5: with `no-quorum-policy=stop`, a node without quorum stops its resources.
 //!
-//! Such a node may have active resources only while its side is still at work: an operation or a fault
-//! began or ended recently.
+//! Such a node may have active resources only while its partition is busy, that is, shortly after
+//! an operation or a fault began or ended.
 //!
-//! Exemptions: maintenance mode forbids the stop, and a resource whose stop has failed stays active. A
-//! process that hangs stops nothing; invariant 10 covers that.
+//! Exemptions: maintenance mode prevents the stop, and a resource whose stop failed stays active.
+//! Hung processes are covered by invariant 10.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,8 @@ use model::{NodeId, ResourceId};
 use crate::host::Host;
 use crate::setting::RESOURCES;
 
-/// The longest idle time before a stop. It covers `dc-deadtime` and a slow disk.
+/// The maximum idle time before resources must be stopped. It allows for `dc-deadtime` and a slow
+/// disk.
 const IDLE_MS: u64 = 5_000;
 
 /// Checks all nodes without quorum.

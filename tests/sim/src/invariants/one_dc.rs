@@ -1,20 +1,20 @@
-//! Invariant 4: at most one DC acts in a term, and a deposed DC's late commands are refused by the
-//! executor.
+//! Invariant 4: at most one DC acts in a term, and executors reject late commands from a former DC.
 //!
-//! Commands to executors carry (generation, term, sequence), so an executor can tell them.
+//! Each command carries an authority (generation, term, sequence), which lets an executor recognize
+//! stale commands.
 
 use std::collections::BTreeMap;
 
 use model::{Authority, ExecutorCommand, Generation, NodeId, Term};
 
-/// Who acted as DC in which term.
+/// The node that acted as DC in each term.
 #[derive(Debug, Default)]
 pub(crate) struct Terms {
     acted: BTreeMap<(Generation, Term), NodeId>,
 }
 
 impl Terms {
-    /// Notes a command that a node gives as DC.
+    /// Records a DC's command and checks that no other node has acted as DC in the same term.
     pub(crate) fn note(&mut self, node: NodeId, authority: Authority) -> Result<(), String> {
         let term = (authority.generation, authority.term);
         let first = *self.acted.entry(term).or_insert(node);
@@ -28,7 +28,7 @@ impl Terms {
     }
 }
 
-/// Returns under which authority a command is given; none for those that need none.
+/// Returns the authority of a command, or `None` if the command needs none.
 pub(crate) fn authority(command: &ExecutorCommand) -> Option<Authority> {
     match command {
         ExecutorCommand::Join { authority }
@@ -42,7 +42,7 @@ pub(crate) fn authority(command: &ExecutorCommand) -> Option<Authority> {
     }
 }
 
-/// Tells whether a command must be refused by an executor that has let `highest` in.
+/// Returns `true` if an executor that has accepted the authority `highest` must reject `command`.
 pub(crate) fn is_late(command: &ExecutorCommand, highest: Authority) -> bool {
     let Some(authority) = authority(command) else { return false };
     if matches!(command, ExecutorCommand::Join { .. }) {

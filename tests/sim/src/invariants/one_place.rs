@@ -1,11 +1,11 @@
-//! Invariant 1: a resource is never active on two nodes at once, judged by what the agents
-//! themselves did.
+//! Invariant 1: a resource is never active on two nodes at once, according to the agents' actual
+//! effects.
 //!
-//! Without fencing nobody can promise this for nodes that hang or are cut
-//! off; see `setting::Fencing` for which faults a cluster has to bear.
+//! Without fencing, this cannot be guaranteed for hung or isolated nodes. `setting::Fencing`
+//! determines which faults a cluster must survive.
 //!
-//! Exemption: a node that is cut off from the storage does not count. A device of that kind leaves
-//! the node running by design; [`unfencing`](super::unfencing) checks that it stays cut off.
+//! Exemption: a node without storage access does not count, because storage fencing leaves the node
+//! running by design. [`unfencing`](super::unfencing) checks that access is not restored too early.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use model::{NodeId, ResourceId};
 
 use crate::host::Host;
 
-/// Checks the moment at which `resource` became active on `here`.
+/// Checks that `resource`, which has just become active on `here`, is not active on another node.
 pub(crate) fn check(
     hosts: &BTreeMap<NodeId, Host>,
     resource: &ResourceId,

@@ -1,12 +1,13 @@
-//! Invariant 7: a restart of one of our processes changes no running resource.
+//! Invariant 7: restarting a Systole process does not change any running resource.
 //!
-//! It is checked while the restart is the only fault of a cluster in which all resources ran.
+//! This is checked only while the restart is the sole fault in a cluster whose resources were all
+//! running.
 
 use model::{AgentAction, NodeId, Operation};
 
 use super::healthy_node::{Causes, Harm};
 
-/// Checks an operation that begins on `node`.
+/// Checks that an operation starting on `node` was not caused by a process restart alone.
 pub(crate) fn check(causes: &Causes, node: NodeId, operation: &Operation) -> Result<(), String> {
     match causes.only_fault() {
         Some((restarted, Harm::Restart)) if operation.action != AgentAction::Monitor => {

@@ -1,12 +1,15 @@
 //! Invariant 2: no start is issued while the resource may be active on a node that is neither
 //! stopped nor confirmed fenced.
 //!
-//! Checked when a DC gives the command, not when the executor gets it. It also covers a node that has
-//! left in order with running resources.
+//! The check runs when the DC sends the command, not when the executor receives it. It also covers
+//! a node that shut down cleanly with resources still running.
 //!
-//! Exemptions: a node that is cut off from the storage is fenced. With `stonith-enabled=false` or
-//! with watchdogs only, no device confirms anything, so a node counts as stopped once it is off. The same
-//! holds with a device on the wrong outlet, whose false confirmation nobody can detect for such a node.
+//! Exemptions:
+//! - A node without storage access counts as fenced.
+//! - With `stonith-enabled=false` or watchdog-only fencing, no device confirms anything, so a node
+//!   counts as stopped once it is off.
+//! - The same applies with a device on the wrong outlet, whose false confirmation cannot be
+//!   detected if the node is off.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +18,7 @@ use model::{AgentAction, NodeId, Operation, View};
 use crate::host::Host;
 use crate::setting::Fencing;
 
-/// Checks a command that a DC gives to the executor of `target`.
+/// Checks that a start command from the DC to `target` is safe.
 pub(crate) fn check(
     hosts: &BTreeMap<NodeId, Host>,
     fencing: Fencing,
@@ -34,7 +37,7 @@ pub(crate) fn check(
                  n{there}"
             ));
         }
-        // nobody can know that a lost node is off, unless it was fenced or has come back
+        // The cluster knows that a lost node was off only after the node is fenced or has rejoined.
         let came_back = host.powered && view.has_boot(*there, host.boot);
         let has_device =
             !matches!(fencing, Fencing::Disabled | Fencing::Watchdog | Fencing::WrongOutlet);

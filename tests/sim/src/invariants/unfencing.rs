@@ -1,15 +1,16 @@
-//! Invariant 2, second half: a node is not unfenced while it may still run a resource.
+//! Invariant 2, second part: a node is not unfenced while it may still run a resource.
 //!
-//! A protection ends only when the danger has ended. The check is made when the device acts.
+//! The check runs when the device acts.
 //!
-//! Exemption: a fencing whose result was lost protects nothing, because nobody starts anything on its account.
+//! Exemption: a fencing whose result was lost, because no resource was started on the basis of that
+//! fencing.
 
 use model::{NodeId, ResourceId};
 
 use crate::host::Host;
 use crate::setting::RESOURCES;
 
-/// Checks the moment at which a device gives the storage to `node`.
+/// Checks that `node` has no possibly active resource when a device restores its storage access.
 pub(crate) fn check(node: NodeId, host: &Host) -> Result<(), String> {
     let running = RESOURCES.into_iter().find(|id| host.may_have(&ResourceId::from(*id)));
     match running {

@@ -1,4 +1,4 @@
-//! A service that replicates its data must keep all that it has acknowledged, whichever host is lost.
+//! Checks that a replicated service keeps all acknowledged writes when any host is lost.
 
 use std::collections::BTreeSet;
 use std::process::{Child, Stdio};
@@ -7,35 +7,35 @@ use super::PATIENCE;
 use lab::cluster::Cluster;
 use lab::hosts::{LabError, io_error};
 
-/// How the data of a service are written and read. Each line can be typed on any host.
+/// The shell commands that write and read a service's data. They can run on any host.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Data {
-    /// Keeps the number `$n`.
+    /// The command that stores the number `$n`.
     pub(super) write: &'static str,
-    /// Prints the numbers that are kept.
+    /// The command that prints all stored numbers.
     pub(super) read: &'static str,
-    /// Succeeds on a host that copies what the promoted one writes.
+    /// A command that succeeds on a host that replicates from the promoted instance.
     pub(super) follows: &'static str,
 }
 
-/// A client that goes on writing numbers, and notes those that were acknowledged.
+/// A client that continuously writes numbers and records the acknowledged ones.
 pub(super) struct Writer {
     data: Data,
     host: usize,
     child: Child,
 }
 
-/// Where a client notes them.
+/// The file in which the client records acknowledged numbers.
 const KEPT: &str = "/run/trial-kept";
 
-/// Ends a client.
+/// The file whose existence stops the client.
 const ENOUGH: &str = "/run/trial-enough";
 
-/// So many numbers must be kept before a fault, and again after it.
+/// The number of writes that must be acknowledged before a fault, and again after it.
 const SOME: usize = 10;
 
 impl Writer {
-    /// Begins to write on a host, with the number behind `last`.
+    /// Starts a client on `host` that writes numbers from `last + 1`.
     pub(super) fn start(
         cluster: &Cluster,
         data: Data,
@@ -61,7 +61,8 @@ impl Writer {
         cluster.wait(self.host, PATIENCE, "numbers to be kept", is_enough, &line)
     }
 
-    /// Lets it write some more, ends it, and looks for all numbers that were acknowledged.
+    /// Waits for more writes, stops the client, and checks that every acknowledged number is
+    /// stored.
     pub(super) fn finish(mut self, cluster: &Cluster) -> Result<(), LabError> {
         let count = cluster.must(self.host, &format!("cat {KEPT}"))?.stdout.lines().count();
         self.wait_for(cluster, count + SOME)?;
@@ -81,7 +82,7 @@ impl Writer {
 
 impl Drop for Writer {
     fn drop(&mut self) {
-        // it has ended, unless the trial has failed
+        // The process has already exited unless the test failed.
         let _gone = self.child.kill();
         let _reaped = self.child.wait();
     }

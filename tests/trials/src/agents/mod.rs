@@ -1,6 +1,7 @@
-//! `cargo run --release --bin agent-trials`: real services under the unmodified agents of the distribution, on a
-//! cluster of three hosts. Each service is created by `pcs`, recovers after a failed monitor, and is on another
-//! host after its own one lost the power.
+//! Tests real services under the distribution's unmodified resource agents on a three-node cluster.
+//!
+//! Run with `cargo run --release --bin agent-trials`. Each service is created with `pcs`. It must
+//! recover after a failed monitor and fail over after its host loses power.
 
 mod data;
 mod services;
@@ -19,7 +20,7 @@ use lab::face::{complain, note, out, own_arguments, run_in_lab};
 use lab::hosts::LabError;
 use lab::power::PowerSwitch;
 
-/// A step that takes longer has failed.
+/// The timeout of each test step.
 const PATIENCE: Duration = Duration::from_secs(90);
 
 /// Tries real services under the agents of Debian's resource-agents. Needs root.
@@ -37,7 +38,7 @@ fn service_names() -> clap::builder::PossibleValuesParser {
     SERVICES.iter().map(|service| service.name).into()
 }
 
-/// Runs the trials.
+/// Runs the tests for the selected services.
 pub fn main(options: &Options) -> ExitCode {
     let is_chosen = |service: &&Service| {
         options.names.is_empty() || options.names.iter().any(|name| name == service.name)
@@ -58,14 +59,15 @@ fn install_packages(services: &[Service]) -> Result<(), LabError> {
     install(&packages)
 }
 
-/// How a trial ended.
+/// The result of testing one service.
 enum Outcome {
-    /// How long the service was away after a failed monitor, and after its host was lost.
+    /// The service passed. The fields are its downtimes after a failed monitor and after the loss
+    /// of its host.
     Works {
         recovery: Duration,
         failover: Duration,
     },
-    /// This kernel does not have what it needs.
+    /// The kernel lacks a feature that the service needs.
     Skipped,
     Failed(String),
 }
@@ -154,8 +156,8 @@ fn try_one(cluster: &mut Cluster, service: &Service) -> Result<Outcome, LabError
     Ok(Outcome::Works { recovery, failover })
 }
 
-/// Looks whether a service that replicates data has lost any when it went from one host to another, and waits until
-/// the former one follows.
+/// Checks that a replicated service lost no data in a failover, and waits until the former host
+/// replicates from the new one.
 fn keeps_data(
     cluster: &Cluster,
     service: &Service,
@@ -171,7 +173,8 @@ fn keeps_data(
     cluster.wait(former, PATIENCE, what, |said| said.code == 0, data.follows)
 }
 
-/// Waits until the service works somewhere, but not on a host that was lost; returns where, and how long it took.
+/// Waits until the service works on a host other than the lost one. Returns that host and the
+/// elapsed time.
 fn serves(
     cluster: &Cluster,
     service: &Service,
@@ -201,7 +204,7 @@ fn serves(
     })
 }
 
-/// Boots the hosts that lost the power, and waits for them.
+/// Boots all powered-off hosts and waits until they are online.
 fn revive(cluster: &mut Cluster) -> Result<(), LabError> {
     for number in 0..cluster.lab.hosts().len() {
         if !cluster.lab.hosts()[number].is_up() {
@@ -211,7 +214,7 @@ fn revive(cluster: &mut Cluster) -> Result<(), LabError> {
     cluster.wait_online(0, cluster.lab.hosts().len(), PATIENCE)
 }
 
-/// Leaves nothing of a service for the next one.
+/// Removes all resources and failures before the next service is tested.
 fn clear(cluster: &mut Cluster) -> Result<(), LabError> {
     revive(cluster)?;
     cluster.must(0, "pcs property set stonith-enabled=false")?;

@@ -1,27 +1,29 @@
-//! The services that agents are tried with. Each is the resource `S`, or its clone `S-clone`.
+//! The services used to test resource agents. Each is configured as the resource `S` or the clone
+//! `S-clone`.
 
 use super::data::Data;
 
-/// A service under an agent of the distribution.
+/// A service managed by one of the distribution's resource agents.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Service {
-    /// What it is called on the command line and in the table.
+    /// The name used on the command line and in the result table.
     pub(super) name: &'static str,
-    /// Packages of Debian that it needs beside the agents'.
+    /// The Debian packages that the service needs in addition to the agents.
     pub(super) packages: &'static [&'static str],
-    /// A line that fails where this kernel does not have what the service needs.
+    /// A command that fails if the kernel lacks a feature that the service needs.
     pub(super) needs: &'static str,
-    /// Typed on each host after each boot: what a package's installation and a boot leave on a real one.
+    /// The command run on each host after each boot, in place of package installation and boot
+    /// scripts.
     pub(super) prepare: &'static str,
-    /// Typed once on one of them.
+    /// The commands that configure the resource, run once on one host.
     pub(super) create: &'static [&'static str],
-    /// Succeeds on the host that has the service, as long as that works.
+    /// A command that succeeds on the service's host while the service works.
     pub(super) works: &'static str,
-    /// Typed there to break it.
+    /// The command that breaks the service on its host.
     pub(super) harm: &'static str,
-    /// Whether the one that is promoted is meant.
+    /// `true` if the test applies to the promoted instance of a clone.
     pub(super) promoted: bool,
-    /// How to find out whether it loses data that it replicates.
+    /// The commands that check for data loss, if the service replicates data.
     pub(super) data: Option<Data>,
 }
 
@@ -37,8 +39,10 @@ const PLAIN: Service = Service {
     data: None,
 };
 
-/// All hosts begin with the same data, whose last transaction has a number (GTID). A commit waits until another host
-/// has it. A host that comes back drops what it had not given to any other.
+/// The setup script for MariaDB.
+///
+/// All hosts start with the same data and GTID. A commit waits until another host has received it.
+/// A returning host discards the transactions that it had not replicated.
 const MARIADB: &str = "\
 set -e
 if [ ! -d /var/lib/trial ]; then
@@ -184,8 +188,8 @@ pub(super) const SERVICES: &[Service] = &[
         packages: &["mariadb-server"],
         prepare: MARIADB,
         create: &[
-            // the others choose a new primary when the agent tells them that the old one was demoted; of a lost host
-            // that is known when it is fenced
+            // The replicas elect a new primary on the demote notification. For a lost host, that
+            // notification requires fencing.
             "pcs stonith create power fence_lab",
             "pcs property set stonith-enabled=true",
             "pcs resource create S ocf:heartbeat:mariadb binary=/usr/sbin/mariadbd config=/etc/mysql/trial.cnf datadir=/var/lib/trial node_list='ser1 ser2 ser3' replication_user=follower replication_passwd=follower test_user=follower test_passwd=follower op monitor interval=30s role=Unpromoted op monitor role=Promoted interval=2s meta migration-threshold=1 failure-timeout=10s promotable notify=true",

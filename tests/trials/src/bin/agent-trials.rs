@@ -1,4 +1,4 @@
-//! `cargo run --release --bin agent-trials`: real services under the agents of the distribution.
+//! The `agent-trials` binary, which tests real services under the distribution's resource agents.
 
 use clap::Parser as _;
 

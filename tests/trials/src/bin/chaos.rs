@@ -1,4 +1,4 @@
-//! `cargo run --release --bin chaos`: random faults on a cluster of real processes.
+//! The `chaos` binary, which injects random faults into a cluster of real processes.
 
 use clap::Parser as _;
 

@@ -1,4 +1,4 @@
-//! `cargo run --bin kernels -- COMMAND`: hosts with kernels of their own.
+//! The `kernels` binary, which runs tests on hosts that each have their own kernel.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

@@ -1,4 +1,4 @@
-//! The small disk on which a host keeps the cluster's state, so that a fault can fill it.
+//! A small file system for each host's cluster state, so that a fault can fill it.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -10,8 +10,8 @@ use lab::hosts::{LabError, io_error};
 /// The size of the disk that holds a host's cluster state.
 const DISK_MB: usize = 48;
 
-/// Gives a host that is not up yet a small disk of its own for the cluster's state. It outlives the host's
-/// losses of power.
+/// Mounts a small tmpfs for the cluster state of a host that has not booted yet. Its contents
+/// survive the host's power losses.
 pub(super) fn give_disk(lab: &Path, host: &str) -> Result<(), LabError> {
     let disk = disk_of(lab, host);
     fs::create_dir_all(&disk).map_err(io_error(format!("make {}", disk.display())))?;
@@ -28,9 +28,9 @@ pub(super) fn give_disk(lab: &Path, host: &str) -> Result<(), LabError> {
     })
 }
 
-/// Keeps what is on the small disks, which go with the lab.
+/// Copies a host's state out of its tmpfs, which disappears with the lab.
 pub(super) fn keep_disk(lab: &Path, host: &str) {
-    // it only helps to find out what went wrong
+    // Ignore errors, because the copy is only a debugging aid.
     let _copied = Command::new("cp")
         .arg("-a")
         .arg(disk_of(lab, host))
@@ -38,12 +38,12 @@ pub(super) fn keep_disk(lab: &Path, host: &str) {
         .status();
 }
 
-/// Returns where a host has the cluster's state, seen from outside.
+/// Returns the path of a host's state directory as seen from outside the host.
 pub(super) fn disk_of(lab: &Path, host: &str) -> PathBuf {
     lab.join(host).join("own-var-lib-pacemaker")
 }
 
-/// Writes until nothing more fits.
+/// Writes to `file` until the file system is full.
 pub(super) fn fill(file: &Path) -> io::Result<()> {
     let mut file = fs::File::create(file)?;
     for size in [1 << 20, 1 << 12] {

@@ -1,4 +1,4 @@
-//! The events of a round, as the judge and the second fault see them.
+//! The events of a chaos round, used to check the rules and to trigger the second fault.
 
 use std::fmt;
 
@@ -30,11 +30,12 @@ impl fmt::Display for HostId {
 pub(super) struct Resource(pub(super) &'static str);
 
 impl Resource {
-    /// Prefers the last host and returns there. All other resources are sticky.
+    /// The resource that prefers the last host and moves back to it. All other resources are
+    /// sticky.
     pub(super) const RETURNING: Self = Self("a");
-    /// `c` and `d` form a group.
+    /// The primitive resources. `c` and `d` form a group.
     pub(super) const PRIMITIVES: [Self; 4] = [Self::RETURNING, Self("b"), Self("c"), Self("d")];
-    /// Runs on every host and is promoted on one.
+    /// The clone that runs on every host and is promoted on one.
     pub(super) const PROMOTABLE: Self = Self("p");
 
     fn parse(id: &str) -> Option<Self> {
@@ -73,7 +74,7 @@ impl Action {
     }
 }
 
-/// An injected fault, or an observation of the agents, the power switch or the logs.
+/// An injected fault, or an event observed from the agents, the power switch or the logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Event {
     FaultBegan {
@@ -125,7 +126,7 @@ pub(super) enum Event {
 }
 
 impl Event {
-    /// Parses a line of the journal of the test agent and the power switch.
+    /// Parses a line of the journal that the test agent and the power switch write.
     pub(super) fn from_journal(line: &str) -> Option<Self> {
         let entry = Entry::parse(line)?;
         let host = HostId::parse(&entry.host)?;
@@ -146,13 +147,14 @@ impl Event {
         })
     }
 
-    /// Parses a line of a node's log. These events only time second faults; the judge does not rely on them.
+    /// Parses a line of a node's log. These events only trigger second faults and are not used to
+    /// check the rules.
     pub(super) fn from_log(by: HostId, line: &str) -> Option<Self> {
         let node = HostId::parse(line.rsplit_once(" node=")?.1.trim_matches('"'))?;
         if line.contains(&format!("{node} is lost")) {
             Some(Self::LossLogged { by, node })
         } else {
-            // a node that begins to coordinate also logs its own join
+            // Ignore a node's own join, which it logs when it becomes the coordinator.
             let has_joined = node != by && line.contains(&format!("{node} joined"));
             has_joined.then_some(Self::JoinLogged { by, node })
         }

@@ -1,4 +1,4 @@
-//! The faults of a host, and the reactions of the cluster that each one justifies.
+//! The faults that can hit a host, and the cluster reactions that each one justifies.
 
 use std::fmt;
 
@@ -7,9 +7,9 @@ use std::fmt;
 pub(super) enum Fault {
     PowerLoss,
     CutCable,
-    /// The cable returns at about the moment when the token runs out.
+    /// The cable is unplugged for about one token timeout.
     BriefCut,
-    /// Like `BriefCut`, but some peers are heard again earlier than the others.
+    /// Like `BriefCut`, but some peers become reachable earlier than others.
     UnevenCut,
     HearsNothing,
     IsNotHeard,
@@ -23,17 +23,18 @@ pub(super) enum Fault {
     PausedDaemon,
     KilledDaemon,
     KilledExecutor,
-    /// The executor is stopped for good, and a resource on its host dies.
+    /// The executor is suspended permanently, and a resource on its host dies.
     HungExecutor,
     FullDisk,
     OrderlyStop,
     /// The host sets `maintenance-mode` for the whole cluster.
     Maintenance,
-    /// The node is stopped in maintenance mode, which ends while its resources still run.
+    /// The node is stopped in maintenance mode, and maintenance mode ends while the node's
+    /// resources still run.
     StopInMaintenance,
 }
 
-/// The strongest reaction to a fault that is not a violation.
+/// The strongest cluster reaction that a fault justifies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Impact {
     /// All resources stay where they are.
@@ -42,12 +43,12 @@ pub(super) enum Impact {
     Leaves,
     /// The node may be fenced once.
     Fails,
-    /// Like `Fails`, but a pair cannot tell which end of the link is at fault.
+    /// Like `Fails`, but a two-node cluster cannot tell which end of the link is faulty.
     LinkFails,
 }
 
-/// Each fault with its name for `--fault`, and its weight in the random choice. A fault that the cluster needs long
-/// to detect is rare, to keep a run short.
+/// Each fault with its name for `--fault` and its weight in the random choice. Faults that take
+/// long to detect have low weights, to keep runs short.
 pub(super) const FAULTS: [(Fault, &str, usize); 19] = [
     (Fault::PowerLoss, "power-loss", 8),
     (Fault::CutCable, "cut-cable", 4),
@@ -93,12 +94,13 @@ impl Fault {
         }
     }
 
-    /// Tells whether the fault lasts until the cluster itself removes it.
+    /// Returns `true` if the fault lasts until the cluster itself resolves it.
     pub(super) fn is_permanent(self) -> bool {
         matches!(self, Self::NoMessages | Self::HungExecutor)
     }
 
-    /// Tells whether the peers stop hearing the host's heartbeats, so that a recovery follows.
+    /// Returns `true` if the fault makes the peers lose the host's heartbeats, which starts a
+    /// recovery.
     pub(super) fn silences(self) -> bool {
         matches!(
             self,
@@ -110,8 +112,10 @@ impl Fault {
         )
     }
 
-    /// Tells whether a cluster can recover from both faults by itself. A permanent fault can keep the operator from
-    /// ending maintenance mode, in which no node is fenced, and two of them can cost the majority for good.
+    /// Returns `true` if a cluster can recover from both faults without help.
+    ///
+    /// A permanent fault can prevent the operator from ending maintenance mode, which blocks
+    /// fencing. Two permanent faults can destroy the majority for good.
     pub(super) fn combines_with(self, other: Self) -> bool {
         let blocks = |one: Self, two: Self| {
             one.is_permanent() && (two.is_permanent() || two.sets_maintenance())

@@ -1,4 +1,4 @@
-//! Begins and ends faults on the hosts.
+//! Injects faults into hosts and removes them again.
 
 use std::fs;
 use std::path::PathBuf;
@@ -19,7 +19,7 @@ use lab::hosts::{LabError, io_error};
 pub(super) const NODE_DAEMON: &str = "systole node";
 const EXECUTOR: &str = "systole lrmd";
 
-/// In an uneven cut, every second peer is heard again this much earlier than the others.
+/// The time by which an uneven cut ends earlier for every second peer.
 const UNEVEN_LEAD: Duration = Duration::from_millis(400);
 
 /// A fault that is in effect.
@@ -27,14 +27,14 @@ const UNEVEN_LEAD: Duration = Duration::from_millis(400);
 pub(super) struct Injection {
     pub(super) host: HostId,
     pub(super) fault: Fault,
-    /// Tells apart the packet filters and files of faults that overlap.
+    /// A unique name for this fault's packet filter and files, so that faults can overlap.
     tag: String,
-    /// The first process of the boot that the fault hit.
+    /// The PID of the host's init process, which identifies the boot that the fault hit.
     boot: Option<i32>,
     duration: Duration,
-    /// The duration counts from here.
+    /// The start of `duration`.
     since: Instant,
-    /// The commands of an operator, while they run.
+    /// The process that runs the operator's commands, until it exits.
     commands: Option<Child>,
     stopped: Vec<Pid>,
 }
@@ -116,7 +116,8 @@ impl Injection {
         bed.cluster.must(self.host.0, &line).map(drop)
     }
 
-    /// The kernel ends this cut, so its length does not depend on the load of the machine.
+    /// Blocks each peer with an nftables timeout. The kernel ends the cut, so its length does not
+    /// depend on the machine's load.
     fn cut_unevenly(&self, bed: &Testbed) -> Result<(), LabError> {
         let peers = bed.hosts().filter(|peer| *peer != self.host);
         let addresses = peers.filter_map(|peer| bed.host(peer).address(0));
@@ -141,12 +142,13 @@ impl Injection {
 
     fn signal(&self, signal: Signal) {
         for pid in &self.stopped {
-            // it may have ended meanwhile
+            // The process may have exited in the meantime.
             let _sent = kill(*pid, signal);
         }
     }
 
-    /// Commands may fail, for example without quorum. That is no violation.
+    /// Starts the operator's commands in the background. They may fail, for example without quorum,
+    /// which is not a violation.
     fn spawn(&mut self, bed: &Testbed, host: HostId, line: &str) -> Result<(), LabError> {
         let mut command = bed.cluster.command(host.0, line)?;
         let child =
@@ -155,14 +157,14 @@ impl Injection {
         Ok(())
     }
 
-    /// Collects the operator's commands if they have ended.
+    /// Reaps the operator's commands if they have exited, and then restarts the fault's timer.
     pub(super) fn poll_commands(&mut self) {
         if self.commands.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
             (self.commands, self.since) = (None, Instant::now());
         }
     }
 
-    /// Tells whether the fault ends at a known time, and so does not wait for the cluster.
+    /// Returns `true` if the fault ends at a known time, independent of the cluster.
     pub(super) fn is_timed(&self) -> bool {
         self.commands.is_none() && !self.fault.is_permanent()
     }
@@ -172,14 +174,14 @@ impl Injection {
         host.is_up() && host.init_pid() == self.boot
     }
 
-    /// Tells whether the fault's time is over, or the cluster has removed it.
+    /// Returns `true` if the fault has expired or the cluster has resolved it.
     pub(super) fn is_over(&self, bed: &Testbed, judge: &Judge) -> bool {
         let has_expired = self.commands.is_none() && self.since.elapsed() >= self.duration;
         match self.fault {
             Fault::HungExecutor => self.stopped.iter().all(|pid| kill(*pid, None).is_err()),
-            // a node that runs nothing need not be fenced
+            // A node without resources need not be fenced.
             Fault::NoMessages if has_expired && judge.is_empty(self.host) => true,
-            // a pair may fence either end of the link
+            // A two-node cluster may fence either end of the link.
             Fault::NoMessages if bed.hosts().count() == 2 => {
                 bed.hosts().any(|host| !bed.host(host).is_up())
             }
@@ -191,7 +193,8 @@ impl Injection {
         }
     }
 
-    /// Undoes the fault. A host that has lost its power and a node that was stopped are started by the round.
+    /// Undoes the fault. The caller is responsible for booting a powered-off host and starting a
+    /// stopped node.
     pub(super) fn end(&self, bed: &Testbed) -> Result<(), LabError> {
         let undone = match self.fault {
             Fault::FullDisk => {

@@ -1,8 +1,8 @@
-//! `chaos`: random faults on a cluster of real processes with fencing.
+//! Injects random faults into a cluster of real processes with fencing.
 //!
-//! Each round has a scenario: a fault, a behaviour of the fence device, and often a second fault that waits for a
-//! step of the recovery. The resource agents and the power switch write a journal, from which the judge decides
-//! whether the cluster broke a rule. A round ends when the cluster has become healthy by itself.
+//! Each round has a scenario: a fault, a fence device behavior, and often a second fault triggered
+//! by a recovery step. The resource agents and the power switch write a journal, which `Judge`
+//! checks for rule violations. A round ends when the cluster has recovered on its own.
 
 mod disk;
 mod event;
@@ -32,10 +32,10 @@ use lab::enter;
 use lab::face::{complain, note, out, own_arguments, run_in_lab};
 use lab::hosts::LabError;
 
-/// The sizes of clusters that are tried when none is named.
+/// The cluster sizes to test if `--nodes` is not given.
 const SIZES: [u8; 3] = [2, 3, 5];
 
-/// The time that a new cluster gets to start its resources.
+/// The time in which a new cluster must start its resources.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Injects random faults into clusters of real processes, and checks what they do. Needs root.
@@ -65,7 +65,7 @@ pub struct Options {
     program: Option<PathBuf>,
 }
 
-/// Runs `chaos`, each size of cluster in a lab of its own.
+/// Runs the chaos test, with a separate lab for each cluster size.
 pub fn main(options: Options) -> ExitCode {
     let program = match options.program.clone().map_or_else(crate::program::systole, Ok) {
         Ok(program) => program,
@@ -124,7 +124,7 @@ fn run(options: &Options, nodes: u8, program: &Path) -> Result<bool, LabError> {
 }
 
 impl Options {
-    /// Returns the command that draws the faults of a round again.
+    /// Returns the command line that reproduces the faults of a round.
     fn repetition(&self, nodes: u8, round: u32) -> String {
         let fault = FAULTS.iter().find(|(fault, ..)| Some(*fault) == self.fault);
         let fault = fault.map(|(_, name, _)| format!(" --fault {name}")).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Follows the journal and the nodes' logs, and turns their new lines into events.
+//! Follows the journal and the nodes' logs, and converts new lines into events.
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use super::event::{Event, HostId};
 
-/// A file that grows.
+/// A reader that follows a growing file, like `tail -f`.
 #[derive(Debug)]
 struct Tail {
     path: PathBuf,
@@ -42,11 +42,11 @@ impl Observer {
         Self { journal: tail(journal), logs: logs.map(tail).collect() }
     }
 
-    /// Returns the events since the last call. Those of the journal are in the order in which they happened.
+    /// Returns the events since the last call. Journal events are in chronological order.
     pub(super) fn poll(&mut self) -> std::io::Result<Vec<Event>> {
         let mut events = Vec::new();
         for (index, log) in self.logs.iter_mut().enumerate() {
-            // a log is missing for a moment while it is rotated
+            // A log file is briefly missing during rotation.
             let text = log.read().unwrap_or_default();
             events.extend(text.lines().filter_map(|line| Event::from_log(HostId(index), line)));
         }

@@ -1,4 +1,4 @@
-//! The texts that a run prints.
+//! Formats the output of a chaos run.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -30,7 +30,7 @@ pub(super) fn describe(scenario: &Scenario, record: &Record) -> String {
     device.into_iter().chain(faults).collect::<Vec<_>>().join(", ")
 }
 
-/// Lists the events of a round, one a line.
+/// Formats the events of a round, one per line.
 pub(super) fn timeline(record: &Record) -> String {
     let line =
         |(time, event): &(Duration, Event)| format!("{:8.2} s  {event}\n", time.as_secs_f64());

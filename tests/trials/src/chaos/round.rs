@@ -16,16 +16,18 @@ use lab::hosts::{LabError, io_error};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The pause after a check of the status that failed. A check runs several commands on each host.
+/// The delay after a failed status check. Each check runs several commands on every host.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The cluster must stay healthy for this long, because it notices a fault only after a token.
+/// The time for which the cluster must stay healthy. A fault is detected only after the token
+/// timeout.
 const STEADY_TIME: Duration = Duration::from_millis(TOKEN_MS);
 
-/// The time that the cluster gets, besides `--settle`, to detect a node that is only half dead.
+/// The time allowed, in addition to `--settle`, to detect a node that hangs but still sends
+/// heartbeats.
 const DETECTION_TIME: Duration = Duration::from_secs(60);
 
-/// A member applies a change a moment after the one that acknowledged it.
+/// The time allowed for an acknowledged change to reach all members.
 const REPLICATION_TIME: Duration = Duration::from_secs(5);
 
 /// The reason why a round ends early.
@@ -37,16 +39,16 @@ pub(super) enum Abort {
     Lab(#[from] LabError),
 }
 
-/// The record of a round.
+/// The events and faults of a round.
 #[derive(Debug, Default)]
 pub(super) struct Record {
-    /// The events, each with the time since the start of the round at which it was seen.
+    /// The events, each with the time at which it was observed, relative to the start of the round.
     pub(super) timeline: Vec<(Duration, Event)>,
-    /// The injected faults, each with its duration and the step that it waited for.
+    /// The injected faults, each with its host and the recovery step that triggered it, if any.
     pub(super) faults: Vec<(HostId, Strike, Option<Step>)>,
 }
 
-/// The cluster and the knowledge about it that outlasts a round.
+/// The cluster under test and the state that persists between rounds.
 #[derive(Debug)]
 pub(super) struct Runner {
     pub(super) bed: Testbed,
@@ -56,8 +58,8 @@ pub(super) struct Runner {
 }
 
 impl Runner {
-    /// Waits until the new cluster is healthy. Resources move freely while it is configured, so only their places
-    /// are noted.
+    /// Waits until the new cluster is healthy. Resource moves are allowed during this initial
+    /// configuration.
     pub(super) fn new(bed: Testbed, timeout: Duration) -> Result<Self, Abort> {
         let (mut observer, mut judge) = (bed.observer(), Judge::new(bed.hosts().count()));
         let began = Instant::now();
@@ -115,14 +117,14 @@ struct Round<'a> {
     calm_since: Instant,
     promoted: HostId,
     injections: Vec<Injection>,
-    /// The second fault, until it strikes.
+    /// The second fault and the step that triggers it, until the fault is injected.
     awaited: Option<(Step, Strike)>,
-    /// The steps that have not been compared with the awaited one yet.
+    /// The observed recovery steps not yet compared with the trigger of the second fault.
     steps: VecDeque<(Step, HostId)>,
-    /// The time at which each host that is off boots.
+    /// The scheduled boot time of each powered-off host.
     boots: BTreeMap<HostId, Instant>,
     device_fails_until: Option<Instant>,
-    /// The time at which the operator next looks at the cluster.
+    /// The time of the simulated operator's next check.
     next_operation: Instant,
 }
 
@@ -132,7 +134,7 @@ impl Round<'_> {
         for strike in [self.scenario.first].into_iter().chain(self.scenario.simultaneous) {
             self.strike(strike, None)?;
         }
-        // the time of the first good check, and the length of the timeline before it
+        // The time of the first successful check, and the timeline's length before that check.
         let mut healthy: Option<(Instant, usize)> = None;
         let mut next_check = Instant::now();
         let mut symptom = Symptom::Unsteady;
@@ -181,7 +183,8 @@ impl Round<'_> {
         self.record.faults.iter().any(|(_, strike, _)| is_it(strike.fault))
     }
 
-    /// A slow or late device stays so for the whole round: the cluster must become healthy with it.
+    /// Configures the fence device. A slow or late device stays that way for the whole round, and
+    /// the cluster must recover regardless.
     fn set_device(&mut self) -> std::io::Result<()> {
         let (power, device) = (&self.runner.bed.power, self.scenario.device);
         let delay_if = |kind| if device == kind { DEVICE_DELAY } else { Duration::ZERO };
@@ -194,7 +197,7 @@ impl Round<'_> {
         Ok(())
     }
 
-    /// Judges the events that the hosts have reported since the last call.
+    /// Checks the events that the hosts have reported since the last call.
     fn observe(&mut self) -> Result<(), Abort> {
         for event in self.runner.observer.poll().map_err(io_error("read the journal"))? {
             self.judge(event)?;
@@ -202,7 +205,7 @@ impl Round<'_> {
         Ok(())
     }
 
-    /// Judges an event that the lab causes, after all that has happened before it.
+    /// Checks an event caused by the lab, after first checking all earlier events from the hosts.
     fn announce(&mut self, event: Event) -> Result<(), Abort> {
         self.observe()?;
         Ok(self.judge(event)?)
@@ -214,7 +217,8 @@ impl Round<'_> {
         self.runner.judge.observe(event)
     }
 
-    /// Begins a fault on its victim, or on the next host that is up. `at` is the awaited step and its host.
+    /// Injects a fault into its victim, or into the next running host. `at` is the triggering step
+    /// and its host.
     fn strike(&mut self, strike: Strike, at: Option<(Step, HostId)>) -> Result<(), Abort> {
         let wanted = match strike.victim {
             Victim::Host(host) => Some(host),
@@ -248,7 +252,7 @@ impl Round<'_> {
         Ok(())
     }
 
-    /// Does everything that is due.
+    /// Processes new events and performs all due injections, fault removals and boots.
     fn advance(&mut self) -> Result<(), Abort> {
         self.observe()?;
         while let Some((step, actor)) = self.steps.pop_front() {
@@ -290,8 +294,9 @@ impl Round<'_> {
         Ok(())
     }
 
-    /// Undoes what the operator did in this round, once the timed faults are over: starts stopped nodes and ends
-    /// maintenance. A command can fail or take effect late, so the state is looked at again and again.
+    /// Starts stopped nodes and ends maintenance mode once the timed faults are over.
+    ///
+    /// This runs repeatedly, because a command can fail or take effect late.
     fn operate(&mut self) {
         let is_busy = self.injections.iter().any(|injection| !injection.fault.is_permanent());
         if is_busy || Instant::now() < self.next_operation {
@@ -299,7 +304,7 @@ impl Round<'_> {
         }
         let bed = &self.runner.bed;
         for (host, strike, _) in &self.record.faults {
-            // a node of a pair leaves when its disk is full for ten seconds
+            // A node of a two-node cluster leaves if its disk stays full for ten seconds.
             let may_be_stopped =
                 matches!(strike.fault, Fault::OrderlyStop | Fault::StopInMaintenance)
                     || (strike.fault == Fault::FullDisk && bed.hosts().count() == 2);
@@ -321,7 +326,7 @@ impl Round<'_> {
         hosts.find(|host| bed.output(*host, query).trim() == "true")
     }
 
-    /// Checks the signs of health that need no command on a host.
+    /// Runs the health checks that need no command on a host.
     fn check_lab(&self) -> Result<(), Symptom> {
         if let Some(injection) = self.injections.first() {
             return Err(Symptom::FaultRemains { host: injection.host, fault: injection.fault });

@@ -1,4 +1,4 @@
-//! Draws the faults of a round from the seed, the size of the cluster and the round's number.
+//! Generates the faults of a round from the seed, the cluster size and the round number.
 
 use std::fmt;
 use std::time::Duration;
@@ -6,25 +6,26 @@ use std::time::Duration;
 use super::event::{Action, Event, HostId};
 use super::fault::{FAULTS, Fault};
 
-/// The token of the cluster under test.
+/// The token timeout of the cluster under test.
 pub(super) const TOKEN_MS: u64 = 1000;
 
-/// The time that a slow or late fence device takes.
+/// The delay of a slow or late fence device.
 pub(super) const DEVICE_DELAY: Duration = Duration::from_secs(3);
 
 /// The behaviour of the fence device during a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Device {
     Working,
-    /// The agent waits before it sends its request, so the request is lost if the agent's host is.
+    /// The agent waits before it sends its request, so the request is lost if the agent's host
+    /// fails.
     Slow,
-    /// The device accepts the request at once and acts later, whatever has become of the agent.
+    /// The device accepts the request immediately and acts later, even if the agent has died.
     Late,
-    /// Every call fails for this long.
+    /// Every call fails for the given duration.
     Failing(Duration),
 }
 
-/// A step of a recovery at which the second fault strikes.
+/// A recovery step that can trigger the second fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
     LossSeen,
@@ -49,7 +50,8 @@ impl Step {
         Self::Rejoining,
     ];
 
-    /// Returns the step that an event marks, and the host that takes it. `first` is the victim of the first fault.
+    /// Returns the recovery step that an event indicates, and the host that performs it. `first` is
+    /// the victim of the first fault.
     pub(super) fn of(event: Event, first: HostId) -> Option<(Self, HostId)> {
         match event {
             Event::LossLogged { by, .. } => Some((Self::LossSeen, by)),
@@ -88,11 +90,11 @@ impl fmt::Display for Step {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Victim {
     Host(HostId),
-    /// The DC when the cluster was last healthy.
+    /// The node that was DC when the cluster was last healthy.
     Dc,
     /// The host of the promoted instance at the start of the round.
     Promoted,
-    /// The host that takes the awaited step.
+    /// The host that performs the triggering recovery step.
     Actor,
     /// The victim of the first fault.
     First,
@@ -115,24 +117,25 @@ pub(super) struct Scenario {
     pub(super) first: Strike,
     /// A fault that begins together with the first one.
     pub(super) simultaneous: Option<Strike>,
-    /// A fault that waits for a step of the recovery.
+    /// A fault triggered by a recovery step.
     pub(super) second: Option<(Step, Strike)>,
 }
 
 impl Scenario {
-    /// Draws a round. `first` replaces the random choice of the first fault.
+    /// Generates the scenario of a round. `first` overrides the random choice of the first fault.
     pub(super) fn draw(seed: u64, nodes: usize, round: u32, first: Option<Fault>) -> Self {
         let mut random = Random(fastrand::Rng::with_seed(seed));
         let base = random.0.u64(..);
         random.0.seed(base ^ ((nodes as u64) << 32) ^ u64::from(round));
         let step = (random.below(2) == 0).then(|| random.pick(&Step::ALL));
-        // most steps are reached only if a node is lost
+        // Most steps are reached only if a node is lost.
         let needs_loss = step.is_some() && random.below(5) != 0;
         let drawn = random.fault(|fault| !needs_loss || fault.silences());
         let any = Victim::Host(HostId(random.below(nodes)));
         let victim = match step {
             Some(Step::PromoteBegun) => Victim::Promoted,
-            // the resource that prefers the last host is stopped elsewhere when that host is back
+            // The resource that prefers the last host is stopped elsewhere once that host returns,
+            // which triggers this step.
             Some(Step::StopBegun) => Victim::Host(HostId(nodes - 1)),
             _ => random.pick(&[any, any, Victim::Dc, Victim::Promoted]),
         };
@@ -165,7 +168,7 @@ impl Scenario {
     }
 }
 
-/// Draws the parts of a scenario.
+/// A random generator for the parts of a scenario.
 struct Random(fastrand::Rng);
 
 impl Random {
@@ -192,13 +195,15 @@ impl Random {
         let duration = match fault {
             Fault::BriefCut | Fault::UnevenCut => self.millis(TOKEN_MS - 150, TOKEN_MS + 150),
             Fault::KilledDaemon | Fault::KilledExecutor => Duration::ZERO,
-            // longer than the five seconds for which a late daemon still sends heartbeats
+            // The pause may exceed the five seconds for which a stalled daemon still sends
+            // heartbeats.
             Fault::PausedDaemon => self.millis(shortest_ms, 7 * TOKEN_MS),
-            // the host wakes after it is lost, and in a pair before the delayed fencing
+            // The host resumes after it is declared lost and, in a two-node cluster, before the
+            // delayed fencing.
             Fault::PausedHost if shortest_ms < TOKEN_MS && self.below(3) != 0 => {
                 self.millis(TOKEN_MS, 2 * TOKEN_MS)
             }
-            // half of the faults end while the cluster is still reacting
+            // Half of the faults end while the cluster is still reacting.
             _ if self.below(2) == 0 => self.millis(shortest_ms, 5 * TOKEN_MS / 2),
             _ => self.millis(shortest_ms, 6 * TOKEN_MS),
         };

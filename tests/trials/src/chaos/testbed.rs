@@ -1,4 +1,4 @@
-//! The cluster under test: its hosts, its configuration, and the questions that show whether it is healthy.
+//! The cluster under test: its hosts, configuration and health checks.
 
 use std::path::Path;
 
@@ -15,13 +15,13 @@ use lab::hosts::{Host, LabError, io_error};
 use lab::journal::Journal;
 use lab::power::PowerSwitch;
 
-/// Starts and promotions take a moment, so that a second fault can strike while they run.
+/// Agent parameters that slow down actions, so that a second fault can hit while they run.
 const AGENT_TIMES: &str = "start_time=0.2 stop_time=0.1";
 
-/// A command that has not ended after this many seconds is killed, and counts as one without output.
+/// The time after which a command is killed and treated as having no output.
 const COMMAND_TIMEOUT_S: u32 = 20;
 
-/// A running cluster with a fence device, resources and writers.
+/// A running cluster with a fence device, resources and configuration writers.
 #[derive(Debug)]
 pub(super) struct Testbed {
     pub(super) cluster: Cluster,
@@ -37,7 +37,8 @@ impl Testbed {
         let journal = Journal::install(&directory)?;
         journal.install_promotable()?;
         let noted = journal.clone();
-        // without the note the judge reports a resource that is active twice
+        // Record each power-off in the journal. Otherwise a failover would look like a resource
+        // that is active twice.
         let power = PowerSwitch::install(&directory, move |host| drop(noted.lost(host)))?;
         power.record_in(journal.path()).map_err(io_error("connect the switch to the journal"))?;
         for host in HostId::all(nodes.into()) {
@@ -70,7 +71,8 @@ impl Testbed {
         &self.cluster.lab.hosts()[host.0]
     }
 
-    /// Drops the error of a step on a host that is off: the fence device can act at any moment.
+    /// Converts an error to `Ok(None)` if `host` is off, because the fence device can act at any
+    /// moment.
     pub(super) fn unless_off<T>(
         &self,
         host: HostId,
@@ -82,14 +84,14 @@ impl Testbed {
         }
     }
 
-    /// Switches a host on. No daemon runs there yet.
+    /// Powers on a host without starting any daemon.
     pub(super) fn power_on(&mut self, host: HostId) -> Result<(), LabError> {
         let booted = self.cluster.lab.host(&host.to_string())?.boot();
         let was_fenced = lab::power::is_off(self.cluster.lab.directory(), &host.to_string());
         booted.or_else(|error| if was_fenced { Ok(()) } else { Err(error) })
     }
 
-    /// Starts pcsd, which starts the cluster, and the writer.
+    /// Starts pcsd, which starts the cluster daemons, and the configuration writer.
     pub(super) fn start_services(&mut self, host: HostId) -> Result<(), LabError> {
         let started = self.cluster.start_daemon(host.0);
         let started = started.and_then(|()| self.writers.start(&self.cluster, host));
@@ -140,7 +142,7 @@ impl Testbed {
         common.ok_or(Symptom::NodesOffline)
     }
 
-    /// Returns a check that every host has all changes that are acknowledged by now.
+    /// Returns a closure that checks that every host has all changes acknowledged before this call.
     pub(super) fn changes_check(&self) -> impl Fn() -> Result<(), Violation> {
         let acknowledged = self.writers.acknowledged();
         move || {
@@ -150,7 +152,7 @@ impl Testbed {
         }
     }
 
-    /// Saves the hosts' state beside their logs, because their small disks end with the lab.
+    /// Copies each host's state next to its logs, because the tmpfs disks disappear with the lab.
     pub(super) fn keep_disks(&self) {
         for host in self.hosts() {
             keep_disk(self.cluster.lab.directory(), &host.to_string());
@@ -158,7 +160,7 @@ impl Testbed {
     }
 }
 
-/// Returns the hosts that a text names, in ascending order.
+/// Returns the hosts mentioned in `text`, in ascending order.
 fn hosts_named_in(text: &str) -> Vec<HostId> {
     let mut hosts: Vec<HostId> = text.split_whitespace().filter_map(HostId::parse).collect();
     hosts.sort();
@@ -170,9 +172,9 @@ fn configuration(nodes: usize) -> Vec<String> {
     let (returning, promotable) = (Resource::RETURNING, Resource::PROMOTABLE);
     let mut lines = vec![
         "pcs cluster enable --all".to_owned(),
-        // without the delay both nodes of a split pair would be fenced
+        // Without the delay, both nodes of a split two-node cluster would be fenced.
         "pcs stonith create power fence_lab pcmk_delay_base='ser1:0s;ser2:1s'".to_owned(),
-        // no operator is there to release a fencing that the limit holds back
+        // Disable the limit, because no operator would release a fencing that it blocks.
         "pcs property set fencing-limit=0".to_owned(),
         "pcs resource defaults update resource-stickiness=100".to_owned(),
     ];

@@ -1,11 +1,11 @@
-//! The rules that a cluster can break.
+//! The rule violations and unhealthy states that a chaos run can detect.
 
 use std::time::Duration;
 
 use super::event::{HostId, Resource};
 use super::fault::Fault;
 
-/// A broken rule. It ends the run.
+/// A rule violation, which ends the run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Violation {
     #[error("{resource} is active on {} and {}", hosts[0], hosts[1])]

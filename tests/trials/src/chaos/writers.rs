@@ -1,4 +1,5 @@
-//! A process on each host that changes the configuration all the time, and notes each acknowledged change.
+//! A process on each host that continuously changes the configuration and records each acknowledged
+//! change.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -29,7 +30,7 @@ impl Writers {
         self.directory.join(format!("acknowledged-{host}"))
     }
 
-    /// Starts the writer of a host that has booted. It ends with the host.
+    /// Starts the writer on a booted host. The writer exits when the host goes down.
     pub(super) fn start(&mut self, cluster: &Cluster, host: HostId) -> Result<(), LabError> {
         let notes = self.notes(host);
         let first = fs::read_to_string(&notes).unwrap_or_default().lines().count() * 1000;
@@ -58,7 +59,7 @@ impl Drop for Writers {
     }
 }
 
-/// Ends a child process, unless it has ended already.
+/// Kills and reaps a child process, ignoring errors.
 pub(super) fn reap(child: &mut Child) {
     let _gone = child.kill();
     let _reaped = child.wait();

@@ -1,4 +1,5 @@
-//! Two directors with the kernel's own balancer, IPVS, two real servers in the same cluster, and a client outside.
+//! Tests IPVS load balancing with two directors and two real servers in one cluster, and an
+//! external client.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -13,11 +14,11 @@ use lab::face::{out, pause};
 use lab::hosts::{LabError, io_error, run};
 use lab::web_client::ask;
 
-/// Where clients connect to.
+/// The virtual address to which clients connect.
 const ADDRESS: SocketAddr =
     SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::new(172, 25, 0, 100)), 80);
 
-/// Installs the package, and a web server whose page is the host's name. It keeps connections open.
+/// A script that installs the package and a keep-alive web server that serves the host name.
 const INSTALL: &str = "\
 set -e
 dpkg --force-depends -i /lab/systole.deb
@@ -33,7 +34,8 @@ hostname > /srv/80/index.html
 echo sorry > /srv/81/index.html
 systemctl daemon-reload";
 
-/// A real server that is in the cluster has the address, too: the cluster must not look for it there.
+/// The commands that configure the cluster. The real servers also hold the virtual address, so
+/// resource discovery is disabled on them.
 const CREATE: [&str; 11] = [
     "pcs property set stonith-enabled=false",
     "pcs cluster cib /root/web.xml",
@@ -49,7 +51,7 @@ const CREATE: [&str; 11] = [
     "pcs status wait",
 ];
 
-/// What the kernel's table must contain after a command.
+/// Commands, each with patterns that the IPVS table must match afterwards.
 const TABLES: [(&str, &[&str]); 4] = [
     (
         "pcs director create names 172.25.0.100:53 server=172.25.0.3 server=172.25.0.4,weight=2,max=50 \
@@ -69,10 +71,7 @@ const TABLES: [(&str, &[&str]); 4] = [
     ("pcs resource update names scheduler=sed ops=no", &["UDP  AC190064:0035 sed *$"]),
 ];
 
-/// Boots the hosts and goes through all ways of forwarding.
-///
-/// # Errors
-/// What went otherwise.
+/// Boots the hosts and tests all forwarding methods.
 pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     out("booting two directors (ser1, ser2) and two real servers (ser3, ser4)");
     let mut hosts = boot_all(4, system, &lab::enter::directory())?;
@@ -107,7 +106,7 @@ fn install(host: &mut KernelHost, package: &Path) -> Result<(), LabError> {
     must(host, &INSTALL.replace("@PASSWORD@", PASSWORD)).map(drop)
 }
 
-/// Waits until these servers answer, and no others.
+/// Waits until exactly the given servers respond.
 fn answered_by(hosts: &mut [KernelHost], home: usize, servers: &[&str]) -> Result<(), LabError> {
     let wanted: BTreeSet<String> = servers.iter().map(|name| (*name).to_owned()).collect();
     let deadline = Instant::now() + PATIENCE;
@@ -135,7 +134,7 @@ fn direct(hosts: &mut [KernelHost]) -> Result<usize, LabError> {
     let hardware = must(&mut hosts[home], "cat /sys/class/net/eth0/address")?;
     for _ in 0..5 {
         run("ip", &["neighbour", "flush", "dev", "br0"])?;
-        // whoever answers first is found now
+        // Trigger ARP resolution, which records the host that replies first.
         let _answer = ask(ADDRESS);
         let known = run("ip", &["neighbour", "show", "172.25.0.100"])?;
         if !known.contains(hardware.trim()) {
@@ -171,7 +170,7 @@ fn direct(hosts: &mut [KernelHost]) -> Result<usize, LabError> {
     Ok(home)
 }
 
-/// Asks for the page on a connection that stays open.
+/// Requests the page over an existing keep-alive connection.
 fn ask_again(stream: &mut TcpStream) -> std::io::Result<String> {
     stream.write_all(b"GET / HTTP/1.1\r\nHost: web\r\n\r\n")?;
     let (mut text, mut part) = (String::new(), [0; 1024]);
@@ -198,7 +197,7 @@ fn keep(hosts: &mut [KernelHost], home: usize) -> Result<usize, LabError> {
             let known = must(&mut hosts[other], "cat /proc/net/ip_vs_conn; pcs status --full")?;
             return Err(LabError::Journal(format!("the connection is not known:\n{known}")));
         }
-        // the kernel tells of a connection again when it has more packets
+        // IPVS synchronizes a connection again after more packets, so send another request.
         ask_again(&mut stream).map_err(io_error("ask"))?;
     }
     let former = hosts[home].boot_id();
@@ -231,7 +230,7 @@ fn translate(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
     for host in &mut hosts[2..] {
         let clean = "! ip address | grep -q 172.25.0.100 && grep -q 0 /proc/sys/net/ipv4/conf/all/arp_ignore";
         until(host, clean)?;
-        // the way back to the client is through the director, though it is on the same network
+        // Route replies through the director, although the client is on the same network.
         must(
             host,
             "for file in /proc/sys/net/ipv4/conf/*/accept_redirects; do echo 0 > $file; done
@@ -269,6 +268,6 @@ fn tables(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
     for id in ["names", "marked", "six", "web"] {
         must(&mut hosts[home], &format!("pcs director delete {id}"))?;
     }
-    // what is left are the titles
+    // An empty IPVS table has only its three header lines.
     until(&mut hosts[home], "[ $(wc -l < /proc/net/ip_vs) = 3 ]")
 }

@@ -1,7 +1,9 @@
-//! Compares imported virtual servers with keepalived: after each event, the same real servers must get requests.
+//! Compares imported virtual servers with keepalived. After each event, the same real servers must
+//! receive requests.
 //!
-//! keepalived's checker does not start without IPVS, so this part of the comparison in `tests/e2e/keepalived` needs
-//! hosts with their own kernels. Two hosts run the same files first under keepalived, then under Systole.
+//! Keepalived's checker does not start without IPVS, so this part of the comparison in
+//! `tests/e2e/keepalived` needs hosts with their own kernels. Two hosts run the same files, first
+//! under keepalived and then under Systole.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -16,9 +18,10 @@ use lab::hosts::LabError;
 use lab::web_client::ask;
 use lab::web_server::WebServer;
 
-/// The name of a row, the settings of its virtual server, and the settings of each of its two real servers.
-/// `@` is the row's port, `%` the last number of the real server's address, and `;` ends a line. A real server
-/// responds to every path with that number.
+/// The test cases: a name, the virtual server's settings, and the settings of both real servers.
+///
+/// `@` is the case's port, `%` is the last octet of the real server's address, and `;` ends a line.
+/// A real server responds to every path with its last octet.
 const ROWS: [(&str, &str, &str); 12] = [
     ("no check", "", ""),
     ("TCP_CHECK", "", "TCP_CHECK {;}"),
@@ -36,16 +39,16 @@ const ROWS: [(&str, &str, &str); 12] = [
 
 const FIRST_PORT: u16 = 81;
 
-/// The last numbers of the addresses of the two real servers and the sorry server.
+/// The last address octets of the two real servers and the sorry server.
 const SERVERS: [u8; 3] = [201, 202, 203];
 
-/// A result counts when it has not changed for this long. The slowest check decides within half of it.
+/// The time for which a result must stay unchanged. The slowest health check needs half of this.
 const STABLE: Duration = Duration::from_secs(20);
 
 /// The longest wait for a stable result.
 const TIMEOUT: Duration = Duration::from_secs(180);
 
-/// Round robin reaches every server within this many requests.
+/// The number of requests with which round robin reaches every server.
 const REQUESTS: usize = 4;
 
 #[derive(Clone, Copy, Debug)]
@@ -59,7 +62,8 @@ enum Event {
     PowerOn,
 }
 
-/// The director changes while one server is down, so the next director must know the servers' health.
+/// The sequence of events. The director fails over while a server is down, so the new director must
+/// know the servers' health.
 const EVENTS: [Event; 9] = [
     Event::Begin,
     Event::ServerFails(0),
@@ -78,13 +82,13 @@ enum Program {
     Systole,
 }
 
-/// For each row, the servers that responded; `none` stands for a request without a response.
+/// The servers that responded in each test case. The string `none` stands for a failed request.
 type Responses = Vec<BTreeSet<String>>;
 
-/// Runs all events under both programs.
+/// Runs all events under keepalived and under Systole.
 ///
 /// # Errors
-/// A host failed, or rows differ; the text lists them.
+/// Returns an error if a host fails, or an error that lists the test cases that differ.
 pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     out("booting two directors");
     let mut hosts = boot_all(2, system, &lab::enter::directory())?;
@@ -153,7 +157,7 @@ fn configuration(node: usize) -> String {
     text.replace(';', "\n")
 }
 
-/// Starts a web server for each row.
+/// Starts a web server for each test case.
 fn listen(server: &RealServer) -> Result<Vec<WebServer>, LabError> {
     (FIRST_PORT..).take(ROWS.len()).map(|port| server.listen(port)).collect()
 }

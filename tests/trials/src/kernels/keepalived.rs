@@ -1,8 +1,8 @@
-//! Our director beside keepalived, each on the same host with the same table in IPVS: what a request costs the host,
-//! and how long requests fail after the end of a real server.
+//! Benchmarks Systole's director against keepalived on the same host with the same IPVS table.
 //!
-//! The client and the real servers are the lab itself, because on hosts with kernels of their own they would be the
-//! slowest part.
+//! It measures the CPU time per request and how long requests fail after a real server stops. The
+//! client and the real servers run in the lab itself, because on hosts with their own kernels they
+//! would be the bottleneck.
 
 use std::fs::File;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -20,19 +20,20 @@ use lab::web_server::WebServer;
 
 const ADDRESS: SocketAddr = SocketAddr::V4(SocketAddrV4::new(Ipv4Addr::new(172, 25, 0, 100), 80));
 
-/// Each takes its turn so often, so that a machine whose speed changes favours neither.
+/// The number of alternating runs per director, so that changes in the machine's speed favor
+/// neither.
 const TURNS: u32 = 3;
 
-/// So many times a turn a real server ends.
+/// The number of real server failures per run.
 const LOSSES: u32 = 4;
 
-/// From one check of a server to the next, and from its first failure to the check that decides.
+/// The interval between health checks, and the delay before a failed check is retried.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long each look at processor time is.
+/// The duration of each CPU time measurement.
 const WINDOW: Duration = Duration::from_secs(8);
 
-/// So many clients ask at the same time.
+/// The number of concurrent clients.
 const CLIENTS: usize = 4;
 
 const FORM: [&str; 4] = [
@@ -66,21 +67,18 @@ $(server 172.25.0.202)
 }
 END";
 
-/// The names of the two in the table, with what starts and stops them.
+/// The name, start command and stop command of each director.
 const DIRECTORS: [(&str, &str, &str); 2] = [
     ("systole", "pcs cluster start --wait && pcs status wait", "pcs cluster stop --force"),
     ("keepalived", "systemctl start keepalived", "systemctl stop keepalived"),
 ];
 
-/// Boots a host, and measures one director after the other on it.
-///
-/// # Errors
-/// What went otherwise.
+/// Boots a host and measures each director on it in turn.
 pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     out("booting a director");
     let mut hosts = boot_all(1, system, &lab::enter::directory())?;
     let host = &mut hosts[0];
-    // a port of the client is used again soon
+    // Allow client ports in `TIME_WAIT` to be reused.
     run("sysctl", &["-qw", "net.ipv4.tcp_tw_reuse=1"])?;
     let mut servers = [RealServer::new(201)?, RealServer::new(202)?];
     traced::install(host, package)?;
@@ -97,7 +95,7 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
             both_answer()?;
             cost(host, name, &mut table)?;
             for loss in 0..LOSSES {
-                // together the runs have a loss at all times between two checks
+                // Spread the failures evenly over the check interval across all runs.
                 pause(INTERVAL * (loss * TURNS + turn) / (LOSSES * TURNS));
                 table.row(&format!("{name}_fails_for_ms")).add_ms(lose(&mut servers[0])?);
             }
@@ -109,7 +107,7 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     Ok(())
 }
 
-/// Measures the processor time of the whole host, without requests and with as many as it can pass on.
+/// Measures the host's total CPU time when idle and under maximum load.
 fn cost(host: &KernelHost, name: &str, table: &mut Table) -> Result<(), LabError> {
     let before = host.processor_time();
     pause(WINDOW);
@@ -138,12 +136,12 @@ fn cost(host: &KernelHost, name: &str, table: &mut Table) -> Result<(), LabError
     Ok(())
 }
 
-/// Ends a real server and starts it again; returns how long requests failed.
+/// Stops and restarts a real server, and returns how long requests failed.
 fn lose(server: &mut RealServer) -> Result<Duration, LabError> {
     let client = WebClient::start(ADDRESS);
     let ended = Instant::now();
     server.web = None;
-    // a check that decides begins at most two intervals after the end
+    // The deciding health check starts at most two intervals after the stop.
     pause(INTERVAL * 3);
     let last = client.last_failure(ended);
     server.start()?;
@@ -162,9 +160,9 @@ fn both_answer() -> Result<(), LabError> {
     Err(LabError::Journal("the two real servers do not answer in turn".to_owned()))
 }
 
-/// A web server with a network of its own on the lab's bridge, prepared for direct routing.
+/// A web server in its own network namespace on the lab's bridge, set up for direct routing.
 pub(super) struct RealServer {
-    /// The last number of its address.
+    /// The last octet of the server's address.
     number: u8,
     network: File,
     web: Option<WebServer>,
@@ -208,7 +206,7 @@ impl RealServer {
     }
 }
 
-/// Does work that changes the network of its thread.
+/// Runs `work` on a temporary thread, so that it can switch network namespaces.
 fn on_a_thread<T: Send>(work: impl FnOnce() -> Result<T, LabError> + Send) -> Result<T, LabError> {
     let ended = std::thread::scope(|scope| scope.spawn(work).join());
     ended.unwrap_or_else(|panic| std::panic::resume_unwind(panic))

@@ -1,9 +1,9 @@
-//! Hosts with kernels of their own, for what namespaces cannot show: a watchdog that resets its host, a
-//! kernel module, a real loss of power.
+//! Test hosts with their own kernels, for features that namespaces cannot provide: watchdog resets,
+//! kernel modules and real power loss.
 //!
-//! Each kernel is a process (user-mode Linux), so no virtualisation is needed. The hosts share a system
-//! that [`make_system`] downloads once, and write to disks of their own, which outlive a loss of power.
-//! They are up after about 15 s. `cargo run --bin kernels` has the command line.
+//! Each kernel is a User-Mode Linux process, so no virtualization is needed. The hosts share a root
+//! file system that [`make_system`] downloads once. Each host writes to its own disks, which
+//! survive a power loss. A host boots in about 15 s. Run the tests with `cargo run --bin kernels`.
 
 pub mod balancer;
 pub mod imported_servers;
@@ -31,28 +31,29 @@ use lab::enter::find_program;
 use lab::face::pause;
 use lab::hosts::{HostPlan, LabError, io_error, ip, run};
 
-/// The kernel, of Debian's package `user-mode-linux`.
+/// The kernel binary from Debian's `user-mode-linux` package.
 const KERNEL: &str = "linux.uml";
 
-/// The file that [`make_system`] leaves when it is done.
+/// The marker file that [`make_system`] creates when it has finished.
 const COMPLETE: &str = "made-for-the-lab";
 
-/// A host with systemd takes 15 s on an idle machine, and minutes on a busy one.
+/// The boot timeout. Booting systemd takes 15 s on an idle machine and minutes on a busy one.
 const BOOT_TIME_MAX: Duration = Duration::from_secs(900);
 
-/// How long a command may take: hosts share a busy machine, and a kernel in a process is slow.
+/// The timeout for a command. It is long because User-Mode Linux is slow and the machine may be
+/// busy.
 const PATIENCE: Duration = Duration::from_secs(600);
 
-/// How often the end of a command is looked for.
+/// The interval at which waits poll for completion.
 const INTERVAL: Duration = Duration::from_millis(20);
 
-/// The size of a host's disk; it takes only what is written.
+/// The size of a host's main disk, which is a sparse file.
 const DISK: &str = "4G";
 
-/// The size of its second disk, `/dev/ubdb`, which is empty.
+/// The size in bytes of a host's second, initially empty disk, `/dev/ubdb`.
 const DATA: u64 = 256 << 20;
 
-/// Tells what this machine lacks, and how to get it.
+/// Returns a missing prerequisite and how to install it, or `None` if the tests can run.
 pub fn missing(system: &Path) -> Option<String> {
     if !lab::enter::is_root() {
         return Some("hosts with kernels of their own need root".to_owned());
@@ -76,10 +77,10 @@ pub fn missing(system: &Path) -> Option<String> {
     })
 }
 
-/// Downloads a small Debian that all hosts share.
+/// Downloads a minimal Debian system that all hosts share.
 ///
 /// # Errors
-/// A program is missing, or the download failed.
+/// Returns an error if `debootstrap` is missing or the download fails.
 pub fn make_system(system: &Path) -> Result<(), String> {
     if find_program("debootstrap").is_none() {
         return Err("`debootstrap` is not installed; on Debian: apt-get install debootstrap".into());
@@ -93,7 +94,7 @@ pub fn make_system(system: &Path) -> Result<(), String> {
     }
 }
 
-/// A host. Its directory is `/lab` there.
+/// A User-Mode Linux host. It shares a directory with this machine, mounted at `/lab`.
 #[derive(Debug)]
 pub struct KernelHost {
     name: String,
@@ -104,13 +105,14 @@ pub struct KernelHost {
     commands: u32,
 }
 
-/// Boots hosts `ser1`, `ser2`, … on one bridge, and waits until all are up. Must be called inside a lab
-/// (see [`lab::enter`]); `directory` keeps their disks.
+/// Boots the hosts `ser1`, `ser2`, … on one bridge and waits until all are up.
+///
+/// Must be called inside a lab (see [`lab::enter`]). The hosts' disks are stored in `directory`.
 ///
 /// # Errors
-/// What could not be made, or which host did not come up.
+/// Returns an error if the setup fails or a host does not boot.
 pub fn boot_all(count: u8, system: &Path, directory: &Path) -> Result<Vec<KernelHost>, LabError> {
-    // the kernel's first process must be in the system that it boots from
+    // The init program must be inside the root file system.
     let first = system.join("first");
     let written = fs::write(&first, include_str!("first.sh"));
     let made = written.and_then(|()| fs::set_permissions(&first, PermissionsExt::from_mode(0o755)));
@@ -152,12 +154,10 @@ pub fn boot_all(count: u8, system: &Path, directory: &Path) -> Result<Vec<Kernel
 }
 
 impl KernelHost {
-    /// Returns the hostname.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Returns its address.
     pub fn address(&self) -> Ipv4Addr {
         self.address
     }
@@ -167,31 +167,31 @@ impl KernelHost {
         self.directory.join("shared")
     }
 
-    /// Returns what its kernel and its first processes say.
+    /// Returns the path of the file with the host's console output.
     pub fn console(&self) -> PathBuf {
         self.directory.join("console")
     }
 
-    /// Returns what its kernel has said since it got power.
+    /// Returns the host's console output since it was powered on.
     pub fn said(&self) -> String {
         String::from_utf8_lossy(&fs::read(self.console()).unwrap_or_default()).into_owned()
     }
 
-    /// Gives the host power. It is up when [`KernelHost::wait_for_boot`] returns.
+    /// Powers on the host. Use [`KernelHost::wait_for_boot`] to wait until it is up.
     ///
     /// # Errors
-    /// The kernel could not be started.
+    /// Returns an error if the kernel cannot be started.
     pub fn switch_on(&mut self) -> Result<(), LabError> {
         if self.kernel.is_some() {
             return Ok(());
         }
         let kernel = find_program(KERNEL).unwrap_or_else(|| KERNEL.into());
         let (shared, cable) = (self.shared(), format!("tap-{}", self.name));
-        // a power switch cuts it first
+        // The power switch takes the link down when it fences the host.
         ip(&format!("link set {cable} up"))?;
         let console = fs::File::create(self.console());
         let console = console.map_err(io_error("open the console's file"))?;
-        // what was asked of it before is not done in another life
+        // Discard commands left over from the previous boot.
         for file in fs::read_dir(&shared).into_iter().flatten().flatten() {
             if file.file_name().to_string_lossy().starts_with("do-") {
                 let _gone_already = fs::remove_file(file.path());
@@ -216,7 +216,7 @@ impl KernelHost {
             .process_group(0)
             .spawn()
             .map_err(io_error(format!("start {KERNEL}")))?;
-        // the switch ends the kernel and its children
+        // A negative PID makes the power switch kill the kernel's whole process group.
         let group = i32::try_from(child.id()).map_or(0, |id| -id);
         self.kernel = Some(child);
         let known = lab::power::connect(self.lab(), &self.name, group, &[cable]);
@@ -227,7 +227,7 @@ impl KernelHost {
         self.directory.parent().unwrap_or(&self.directory)
     }
 
-    /// Takes the power from the host: its kernel and all in it end at once.
+    /// Powers off the host by killing its kernel and all its processes.
     pub fn power_off(&mut self) {
         let Some(mut kernel) = self.kernel.take() else { return };
         lab::power::disconnect(self.lab(), &self.name);
@@ -237,7 +237,7 @@ impl KernelHost {
         let _collected = kernel.wait();
     }
 
-    /// Returns how long the host has used a processor of this machine: its kernel, and every process in it.
+    /// Returns the CPU time that the host's kernel and all its processes have used on this machine.
     pub fn processor_time(&self) -> Duration {
         let Some(group) = self.kernel.as_ref().map(|kernel| kernel.id().to_string()) else {
             return Duration::ZERO;
@@ -245,7 +245,8 @@ impl KernelHost {
         let mut ticks = 0;
         for process in fs::read_dir("/proc").into_iter().flatten().flatten() {
             let text = fs::read_to_string(process.path().join("stat")).unwrap_or_default();
-            // behind the name in brackets come state, parent and group; utime to cstime are fields 14 to 17
+            // The state, parent and process group follow the parenthesized name. `utime` to
+            // `cstime` are fields 14 to 17.
             let fields: Vec<&str> =
                 text.rsplit(')').next().unwrap_or_default().split_whitespace().collect();
             if fields.get(2) == Some(&group.as_str()) {
@@ -260,15 +261,15 @@ impl KernelHost {
         Duration::from_millis(ticks * 10)
     }
 
-    /// Tells whether its kernel has ended.
+    /// Returns `true` if the host's kernel is not running.
     pub fn is_off(&mut self) -> bool {
         self.kernel.as_mut().is_none_or(|kernel| !matches!(kernel.try_wait(), Ok(None)))
     }
 
-    /// Waits until the host has switched itself off.
+    /// Waits until the host has powered itself off.
     ///
     /// # Errors
-    /// It still runs.
+    /// Returns an error if the host is still running after the timeout.
     pub fn wait_for_end(&mut self) -> Result<(), LabError> {
         let deadline = Instant::now() + PATIENCE;
         while !self.is_off() {
@@ -281,16 +282,16 @@ impl KernelHost {
         Ok(())
     }
 
-    /// Returns the identity of the host's last boot.
+    /// Returns the id of the host's most recent boot.
     pub fn boot_id(&self) -> Option<String> {
         let text = fs::read_to_string(self.shared().join("boot")).ok()?;
         Some(text.trim().to_owned()).filter(|text| !text.is_empty())
     }
 
-    /// Waits until the host is up in another boot than `former`, and returns which.
+    /// Waits until the host is up with a boot id other than `former`, and returns the new id.
     ///
     /// # Errors
-    /// It did not come up.
+    /// Returns an error if the host does not boot in time.
     pub fn wait_for_boot(&self, former: Option<&str>) -> Result<String, LabError> {
         let deadline = Instant::now() + BOOT_TIME_MAX;
         loop {
@@ -306,10 +307,10 @@ impl KernelHost {
         }
     }
 
-    /// Runs a command line on the host, and waits at most so long for its end.
+    /// Runs a shell command on the host and waits for it to finish.
     ///
     /// # Errors
-    /// It has not ended, for instance because the host has.
+    /// Returns an error if the command times out, for example because the host went down.
     pub fn run(&mut self, line: &str, patience: Duration) -> Result<Said, LabError> {
         self.commands += 1;
         let (shared, number) = (self.shared(), self.commands);
@@ -354,7 +355,7 @@ fn until(host: &mut KernelHost, line: &str) -> Result<(), LabError> {
     Ok(())
 }
 
-/// Waits until a host has the cluster's address, and returns which.
+/// Waits until a host holds the cluster's virtual address, and returns that host's index.
 fn home(hosts: &mut [KernelHost]) -> Result<usize, LabError> {
     let deadline = Instant::now() + PATIENCE;
     while Instant::now() < deadline {
@@ -367,12 +368,12 @@ fn home(hosts: &mut [KernelHost]) -> Result<usize, LabError> {
     Err(LabError::Journal(must(&mut hosts[0], "pcs status --full")?))
 }
 
-/// Makes hosts known to each other. A busy one may be too slow for the first try, and a person would repeat it.
+/// Runs `pcs host auth` until it succeeds, because the first attempt may time out on a busy host.
 fn authenticate(host: &mut KernelHost, names: &str) -> Result<(), LabError> {
     until(host, &format!("pcs host auth {names} -u hacluster -p {PASSWORD}"))
 }
 
-/// Runs a command line, wants it to succeed, and returns what it said.
+/// Runs a command that must succeed, and returns its output.
 fn must(host: &mut KernelHost, line: &str) -> Result<String, LabError> {
     let said = host.run(line, PATIENCE)?;
     if said.code == 0 {

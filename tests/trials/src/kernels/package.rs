@@ -1,5 +1,7 @@
-//! The Debian package as its users meet it: the commands of docs/install.md on two hosts that had nothing,
-//! an upgrade under a running service, a host that loses its power, one that is switched off in order, removal.
+//! Tests the Debian package on two fresh hosts.
+//!
+//! The test covers the commands of `docs/install.md`, an upgrade with a running service, a power
+//! loss, a clean shutdown and package removal.
 
 use std::fs;
 use std::path::Path;
@@ -9,7 +11,7 @@ use lab::cluster::PASSWORD;
 use lab::face::out;
 use lab::hosts::{LabError, io_error};
 
-/// The commands of docs/install.md after `pcs host auth`, in their order.
+/// The commands that follow `pcs host auth` in `docs/install.md`, in the same order.
 const FORM: [&str; 6] = [
     "pcs cluster setup mycluster ser1 ser2",
     "pcs cluster start --all --wait",
@@ -19,7 +21,8 @@ const FORM: [&str; 6] = [
     "pcs status wait && pcs status",
 ];
 
-/// The unit of `systemd:web`. It notes whether the address is still there when it is stopped.
+/// A script that creates the unit for `systemd:web`. On stop, the unit records whether the virtual
+/// address is still present.
 const WEB: &str = "\
 cat > /etc/systemd/system/web.service <<'END'
 [Service]
@@ -28,23 +31,22 @@ ExecStop=/bin/sh -c 'ip address show eth0 | grep -c 172.25.0.100 > /lab/stopped'
 END
 systemctl daemon-reload";
 
-/// Succeeds where the group runs.
+/// A command that succeeds on the host that runs the group.
 const RUNS: &str = "systemctl is-active web && ip address show eth0 | grep -q 172.25.0.100";
 
-/// Gives the second package a higher version than the first.
+/// A script that repacks the second package with a higher version than the first.
 const REPACK: &str = "\
 set -e
 rm -rf /root/next && dpkg-deb -R /lab/next.deb /root/next
 sed -i 's/^Version: .*/&+next/' /root/next/DEBIAN/control
 dpkg-deb -Znone --root-owner-group --build /root/next /root/next.deb";
 
-/// What must stay the same while the daemons are replaced.
+/// A command that prints the service's PID and start time, which must not change during the
+/// upgrade.
 const PROCESS: &str = "systemctl show -P MainPID web; systemctl show -P ActiveEnterTimestamp web";
 
-/// Boots two hosts and goes through the life of the package on them; `next` is what they upgrade to.
-///
-/// # Errors
-/// What went otherwise.
+/// Boots two hosts, then installs, upgrades and removes the package. `next` is the package to
+/// upgrade to.
 pub fn tell(system: &Path, package: &Path, next: &Path) -> Result<(), LabError> {
     out("booting two hosts and installing the package");
     let mut hosts = boot_all(2, system, &lab::enter::directory())?;
@@ -61,7 +63,7 @@ pub fn tell(system: &Path, package: &Path, next: &Path) -> Result<(), LabError> 
     upgrade(&mut hosts)?;
     fail_over(&mut hosts)?;
     restart(&mut hosts)?;
-    // the service has moved back
+    // The service now runs on the other host.
     hosts.swap(0, 1);
     remove(&mut hosts)
 }
@@ -78,7 +80,7 @@ fn form(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     }
     must(&mut hosts[0], "pcs resource create web systemd:web op monitor interval=10s")?;
     must(&mut hosts[0], "pcs resource group add webgroup ClusterIP web")?;
-    // it stays where it was moved to
+    // Move the service to ser1. It stays there after the standby ends.
     must(&mut hosts[0], "pcs node standby ser2 && pcs status wait && pcs node unstandby ser2")?;
     until(&mut hosts[0], RUNS)
 }
@@ -114,7 +116,7 @@ fn fail_over(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     if must(&mut hosts[0], PROCESS)? != before {
         return Err(LabError::Journal("the service ended with D-Bus".to_owned()));
     }
-    // only an executor that has found the new D-Bus notices this
+    // The executor detects this failure only if it has reconnected to the new D-Bus.
     must(&mut hosts[0], "systemctl kill --signal=KILL web")?;
     until(&mut hosts[0], "pcs resource failcount show web | grep -q 'ser1: 1'")?;
     until(&mut hosts[0], RUNS)?;
@@ -131,7 +133,8 @@ fn restart(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     out("switching off the host that runs the service, in order, and on again");
     let former = hosts[1].boot_id();
     let stopped = hosts[1].shared().join("stopped");
-    // a kernel in a process cannot restart itself: its end of the cable is still taken
+    // Power off instead of rebooting, because User-Mode Linux cannot reopen its tap device on a
+    // reboot.
     must(&mut hosts[1], "rm -f /lab/stopped && systemctl poweroff")?;
     until(&mut hosts[0], RUNS)?;
     let addresses = fs::read_to_string(&stopped).unwrap_or_default();

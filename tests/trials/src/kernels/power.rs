@@ -1,4 +1,5 @@
-//! A fence agent cuts the power of a host that is no longer heard, and only then its resource starts elsewhere.
+//! Tests that the resource of an unreachable host starts elsewhere only after a fence agent has
+//! powered off that host.
 
 use std::path::Path;
 use std::time::SystemTime;
@@ -8,10 +9,7 @@ use lab::face::out;
 use lab::hosts::LabError;
 use lab::power::PowerSwitch;
 
-/// Boots two hosts with a power switch, and takes the active one from the network.
-///
-/// # Errors
-/// What went otherwise.
+/// Boots two hosts with a power switch and disconnects the active one from the network.
 pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     let lab = lab::enter::directory();
     let _switch = PowerSwitch::install(&lab, |host| out(&format!("  {host} has lost its power")))?;

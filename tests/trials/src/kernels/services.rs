@@ -1,5 +1,7 @@
-//! Services that need a kernel or a systemd of their own, each behind one address: a client goes on using it after its
-//! monitor has failed, and after its host has lost the power.
+//! Tests services that need their own kernel or systemd.
+//!
+//! Each service has a virtual address. A client must be able to use the service again after a
+//! monitor failure and after a power loss of its host.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -8,21 +10,22 @@ use super::{KernelHost, PATIENCE, authenticate, boot_all, must, traced, until};
 use lab::face::{out, pause};
 use lab::hosts::LabError;
 
-/// A service of the group `S`, which has the address 172.25.0.100.
+/// A service in the resource group `S`, which has the virtual address 172.25.0.100.
 struct Service {
     name: &'static str,
-    /// Typed on each host of the cluster after each boot.
+    /// The command run on each cluster host after each boot.
     prepare: &'static str,
     create: &'static [&'static str],
-    /// Succeeds on the client as long as the service works.
+    /// A command that succeeds on the client while the service works.
     uses: &'static str,
-    /// Typed on its host to break it.
+    /// The command that breaks the service on its host.
     harm: &'static str,
 }
 
 const ADDRESS: &str = "pcs resource create address ocf:heartbeat:IPaddr2 ip=172.25.0.100 --group S";
 
-/// keepalived as most tutorials have it: its script starts haproxy again, and gives the address away when that fails.
+/// A script that writes a typical keepalived setup. Its check restarts haproxy and releases the
+/// address if that fails.
 const OLD_PAIR: &str = "\
 mkdir -p /root/old && cd /root/old
 echo 'pidof haproxy || { systemctl start haproxy; sleep 3; pidof haproxy || systemctl stop keepalived; }' > check.sh
@@ -49,7 +52,7 @@ done";
 const SERVICES: [Service; 4] = [
     Service {
         name: "nfsserver, exportfs",
-        // the hosts' own file system is an overlay, which cannot be exported
+        // Use a tmpfs, because the hosts' root file system is an overlay, which NFS cannot export.
         prepare: "mkdir -p /srv/files && { mountpoint -q /srv/files || mount -t tmpfs files /srv/files; } && \
                   echo served > /srv/files/text",
         create: &[
@@ -65,7 +68,7 @@ const SERVICES: [Service; 4] = [
     Service {
         name: "iSCSITarget, iSCSILogicalUnit",
         prepare: "truncate -s 16M /srv/blocks",
-        // the limits that the agents propose, ten seconds, are too short here
+        // The agents' default timeouts of ten seconds are too short here.
         create: &[
             "pcs resource create daemon systemd:tgt --group S",
             "pcs resource create target ocf:heartbeat:iSCSITarget implementation=tgt tid=1 allowed_initiators=ALL \
@@ -100,14 +103,12 @@ const SERVICES: [Service; 4] = [
     },
 ];
 
-/// Calls of the system take ten times as long here, so agents get more time.
+/// The initial cluster settings. Agent timeouts are long because system calls are ten times slower
+/// in User-Mode Linux.
 const DEFAULTS: [&str; 2] =
     ["pcs property set stonith-enabled=false", "pcs resource op defaults update timeout=300s"];
 
-/// Boots two hosts and a client, and tries the services whose names contain a word, one after the other.
-///
-/// # Errors
-/// What went otherwise.
+/// Boots two hosts and a client, and tests each service whose name contains `word`.
 pub fn tell(system: &Path, package: &Path, word: &str) -> Result<(), LabError> {
     let chosen: Vec<&Service> = SERVICES.iter().filter(|one| one.name.contains(word)).collect();
     if chosen.is_empty() {
@@ -146,7 +147,7 @@ pub fn tell(system: &Path, package: &Path, word: &str) -> Result<(), LabError> {
     Ok(())
 }
 
-/// Returns how long a client could not use the service after each fault.
+/// Tests one service and returns its downtimes after a failure and after the loss of its host.
 fn try_one(
     hosts: &mut [KernelHost],
     client: &mut KernelHost,

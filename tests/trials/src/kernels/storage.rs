@@ -1,4 +1,4 @@
-//! A database on a replicated disk (DRBD), with a volume group and a file system, whose host fails again and again.
+//! Tests repeated failovers of a database on DRBD, LVM and a file system.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -8,10 +8,10 @@ use lab::face::out;
 use lab::hosts::LabError;
 use lab::power::PowerSwitch;
 
-/// How often the database moves unless told.
+/// The default number of failovers.
 pub const FAILOVERS: u32 = 20;
 
-/// Makes a host ready. Volumes are looked for on the replicated disk only.
+/// A script that sets up DRBD and LVM on a host. LVM scans only the DRBD device.
 const PREPARE: &str = r#"
 set -e
 cat > /etc/drbd.d/global_common.conf <<END
@@ -37,7 +37,7 @@ modprobe drbd
 drbdadm create-md --force data
 drbdadm up data"#;
 
-/// Fills the disk.
+/// A script that creates the volume group, file system and database on the DRBD device.
 const FILL: &str = r#"
 set -e
 until grep -q cs:Connected /proc/drbd; do sleep 0.1; done
@@ -60,13 +60,14 @@ umount /srv/data
 vgchange -an vol
 drbdadm secondary data"#;
 
-/// Both hosts leave the disk to the cluster.
+/// The command that takes DRBD down, so that the cluster can manage it.
 const LEAVE: &str = "drbdadm down data";
 
-/// Calls of the system take ten times as long here, so agents get more time.
+/// The commands that configure the cluster. Agent timeouts are long because system calls are ten
+/// times slower in User-Mode Linux.
 const CREATE: [&str; 12] = [
     "pcs resource op defaults update timeout=300s",
-    // a busy machine can make both lose each other
+    // Use different fencing delays, because a busy machine can make the nodes lose each other.
     "pcs stonith create power fence_lab 'pcmk_delay_base=ser1:0s;ser2:5s'",
     "pcs cluster cib /root/storage.xml",
     "pcs -f /root/storage.xml resource create data ocf:linbit:drbd drbd_resource=data \
@@ -84,13 +85,14 @@ const CREATE: [&str; 12] = [
     "pcs status wait",
 ];
 
-/// Succeeds when the volumes, the file system, the address and the database run.
+/// A command that succeeds if the volumes, the file system, the address and the database are
+/// running.
 const ALL_RUN: &str = "[ $(pcs status resources | grep -c Started) = 4 ]";
 
-/// Succeeds when both disks are up to date.
+/// A command that succeeds if both disks are up to date.
 const REPLICATES: &str = "grep -q 'cs:Connected.*ds:UpToDate/UpToDate' /proc/drbd";
 
-/// Writes one row after the other, and notes each one that the database has acknowledged.
+/// A script that continuously inserts rows and records each acknowledged one.
 const WRITE: &str = r#"
 cat > /root/write.sh <<'END'
 export PGCONNECT_TIMEOUT=2
@@ -106,7 +108,7 @@ psql -qh 172.25.0.100 -U postgres -c 'create table kept (row int)' &&
 setsid sh /root/write.sh >/dev/null 2>&1 </dev/null &
 until [ -s /root/acknowledged ]; do sleep 0.1; done"#;
 
-/// Prints how many rows were acknowledged, and how many of them are missing.
+/// A script that prints the number of acknowledged rows and the number of those that are missing.
 const COMPARE: &str = r#"
 touch /root/enough
 until [ -e /root/ended ]; do sleep 0.1; done
@@ -115,10 +117,7 @@ sort /root/acknowledged > /root/wanted
 wc -l < /root/wanted
 comm -23 /root/wanted /root/found | wc -l"#;
 
-/// Boots two hosts and a client, and lets the active host fail again and again.
-///
-/// # Errors
-/// What went otherwise.
+/// Boots two hosts and a client, and powers off the active host `failovers` times.
 pub fn tell(system: &Path, package: &Path, failovers: u32) -> Result<(), LabError> {
     let lab = lab::enter::directory();
     let _switch = PowerSwitch::install(&lab, |_| ())?;
@@ -166,7 +165,8 @@ pub fn tell(system: &Path, package: &Path, failovers: u32) -> Result<(), LabErro
     if lost == "0" { Ok(()) } else { Err(LabError::Journal(line)) }
 }
 
-/// Takes the second disk down and deactivates the volumes by hand; their monitors must notice it.
+/// Manually takes down the DRBD secondary and deactivates the volumes, and checks that the cluster
+/// recovers both.
 fn recover_from_failures(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     let has_failed = |id: &str| format!("pcs resource failcount show {id} | grep -q ^Failcounts");
     let home = home(hosts)?;
@@ -175,7 +175,7 @@ fn recover_from_failures(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     until(home, &has_failed("data"))?;
     until(home, REPLICATES)?;
     out("  DRBD was taken down on one host, and replicates again");
-    // a volume cannot be deactivated while it is mounted
+    // A volume cannot be deactivated while it is mounted.
     must(home, "pcs resource disable files --wait=600")?;
     must(home, "vgchange -an vol")?;
     until(home, &has_failed("volumes"))?;
@@ -187,7 +187,7 @@ fn recover_from_failures(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     until(home, ALL_RUN)
 }
 
-/// Takes the power from the host with the database, and returns how long no row was written.
+/// Powers off the database's host and returns the time during which no row was written.
 fn fail_over(hosts: &mut [KernelHost], client: &mut KernelHost) -> Result<Duration, LabError> {
     let home = home(hosts)?;
     let (next, former) = (1 - home, hosts[home].boot_id());

@@ -1,4 +1,4 @@
-//! A resource whose traces lie outside the hosts, and tell when it ran on which: `systemd:tick`.
+//! The test resource `systemd:tick`, which records outside the hosts when and where it ran.
 
 use std::fs;
 use std::path::Path;
@@ -9,7 +9,7 @@ use lab::cluster::PASSWORD;
 use lab::face::pause;
 use lab::hosts::{LabError, io_error};
 
-/// Makes a host ready for the lab's cluster-to-be.
+/// A script that installs the package and the `tick` unit, and sets the pcsd password.
 const INSTALL: &str = "\
 set -e
 dpkg --force-depends -i /lab/systole.deb
@@ -17,8 +17,10 @@ printf '%s\\n' '[Service]' 'ExecStart=/bin/sh /lab/tick.sh' > /etc/systemd/syste
 systemctl daemon-reload
 printf '@PASSWORD@\\n@PASSWORD@\\n' | pcs pcsd passwd";
 
-/// The time of a new file is that of its making. A file that is written again gets the time at which the host's
-/// kernel passes the text on, seconds later.
+/// The resource's script.
+///
+/// It creates a new file for each timestamp, because a rewritten file gets its modification time
+/// only when the host's kernel flushes it, seconds later.
 const TICK: &str = "\
 mark() { : > /lab/new-$1 && mv /lab/new-$1 /lab/$1; }
 mark began
@@ -36,12 +38,12 @@ pub(super) fn install(host: &mut KernelHost, package: &Path) -> Result<(), LabEr
     must(host, &INSTALL.replace("@PASSWORD@", PASSWORD)).map(drop)
 }
 
-/// Returns when the resource left a trace on a host.
+/// Returns the time at which the resource last wrote the marker file `kind` on a host.
 fn trace(host: &KernelHost, kind: &str) -> Option<SystemTime> {
     fs::metadata(host.shared().join(kind)).and_then(|found| found.modified()).ok()
 }
 
-/// Waits until the resource has begun somewhere after that time, and returns where.
+/// Waits until the resource has started on some host after `since`, and returns that host's index.
 pub(super) fn home(hosts: &mut [KernelHost], since: SystemTime) -> Result<usize, LabError> {
     let deadline = Instant::now() + PATIENCE;
     while Instant::now() < deadline {
@@ -53,7 +55,7 @@ pub(super) fn home(hosts: &mut [KernelHost], since: SystemTime) -> Result<usize,
     }
     let mut reason = String::new();
     for host in hosts {
-        // one of them may be the one that hangs
+        // Ignore errors, because one of the hosts may be hung.
         if let Ok(said) = host.run("pcs status --full", Duration::from_secs(20)) {
             reason += &said.stdout;
         }
@@ -61,10 +63,11 @@ pub(super) fn home(hosts: &mut [KernelHost], since: SystemTime) -> Result<usize,
     Err(LabError::Command { command: "wait for the resource".to_owned(), reason })
 }
 
-/// Returns when the resource was last seen on one host, and when it began on the next.
+/// Returns the time at which the resource last ran on `from` and the time at which it started on
+/// `to`.
 ///
 /// # Errors
-/// It ran on both at once.
+/// Returns an error if the resource ran on both hosts at once.
 pub(super) fn change(
     from: &KernelHost,
     to: &KernelHost,

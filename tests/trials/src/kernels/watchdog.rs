@@ -1,5 +1,8 @@
-//! Watchdogs under systemd. A daemon that is killed or upgraded, and a node of a pair that leaves in order, reset no
-//! host. A host whose node daemon hangs, or does not come back, is reset, and the others start what it ran.
+//! Tests watchdog fencing under systemd.
+//!
+//! Killing or upgrading a daemon, or cleanly stopping one node of two, must not reset any host. A
+//! host whose node daemon hangs or does not restart must be reset, and the other nodes must take
+//! over its resources.
 
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -8,26 +11,26 @@ use super::{KernelHost, authenticate, boot_all, must, traced, until};
 use lab::face::{out, pause};
 use lab::hosts::LabError;
 
-/// `sbd` needs a watchdog, and a machine without hardware has this one. It stops the kernel, and the lab boots it
-/// again: a kernel in a process cannot always restart itself.
+/// A script that loads `softdog`, the software watchdog.
+///
+/// The watchdog halts the kernel and the lab boots it again, because User-Mode Linux cannot
+/// reliably reboot itself.
 const WATCHDOG: &str = "\
 echo options softdog soft_panic=1 > /etc/modprobe.d/softdog.conf
 echo softdog > /etc/modules-load.d/softdog.conf
 modprobe softdog";
 
-/// The token and the watchdog timeout of the pair. A daemon needs seconds to start on such a host.
+/// The token timeout of the two-node cluster. It is long because a daemon needs seconds to start in
+/// User-Mode Linux.
 const PAIR_TOKEN_MS: u64 = 10_000;
 const PAIR_WATCHDOG_SECONDS: u64 = 25;
 
 const HANG: &str = "kill -STOP $(systemctl show -P MainPID pacemaker)";
 
-/// What the kernel says when the watchdog stops it, or when the sbd daemon does so a moment earlier.
+/// The kernel messages for a reset by the watchdog and for a reset by the sbd daemon.
 const ENDINGS: [&str; 2] = ["softdog: Initiating panic", "sysrq: Resetting"];
 
-/// Boots three hosts, installs the package on them, and runs a pair and then a cluster of three.
-///
-/// # Errors
-/// What went otherwise.
+/// Boots three hosts, installs the package, and tests a two-node and then a three-node cluster.
 pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     out("booting three hosts");
     let mut hosts = boot_all(3, system, &lab::enter::directory())?;
@@ -55,12 +58,13 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     Ok(())
 }
 
-/// Starts a cluster of these hosts with the resource, and returns the host that runs it.
+/// Starts a cluster with the test resource on `hosts`, and returns the index of the host that runs
+/// it.
 fn form(hosts: &mut [KernelHost], setup: &str, sbd: &str) -> Result<usize, LabError> {
     let (began, names) = (SystemTime::now(), names(hosts));
     for line in [
         &format!("pcs cluster setup guarded {names} {setup}"),
-        // the first one is the kernel's own and ends nothing
+        // `/dev/watchdog0` is the kernel's built-in watchdog, which resets nothing here.
         &format!("pcs stonith sbd enable watchdog=/dev/watchdog1 {sbd}"),
         "pcs cluster enable --all",
         "pcs cluster start --all --wait",
@@ -75,7 +79,7 @@ fn names(hosts: &[KernelHost]) -> String {
     hosts.iter().map(KernelHost::name).collect::<Vec<_>>().join(" ")
 }
 
-/// Waits until all hosts are members that sbd guards.
+/// Waits until all hosts are online and protected by sbd.
 fn wait_for_all(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     let online = format!("pcs status nodes | grep -q ' Online: {}'", names(hosts));
     let line = format!("{online} && test -e /run/systole/sbd-guard && pcs status wait");
@@ -87,7 +91,7 @@ fn try_pair(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     let token = format!("totem token={PAIR_TOKEN_MS}");
     let home = form(hosts, &token, &format!("SBD_WATCHDOG_TIMEOUT={PAIR_WATCHDOG_SECONDS}"))?;
     restart_daemons(hosts, home)?;
-    // ser1 has the tie breaker and leaves last, so that ser2 runs the resource in the end
+    // Stop ser1, the tie breaker, last, so that the resource ends up on ser2.
     leave(hosts, 1)?;
     leave(hosts, 0)?;
     lose(hosts, 1, "hangs", HANG)?;
@@ -95,7 +99,8 @@ fn try_pair(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     authenticate(&mut hosts[0], "ser1 ser2 ser3")
 }
 
-/// Kills each daemon and reinstalls the package. The resource must keep its process.
+/// Kills each daemon and reinstalls the package, and checks that the resource's process is not
+/// restarted.
 fn restart_daemons(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
     let process = "systemctl show -P MainPID tick";
     let before = must(&mut hosts[home], process)?;
@@ -117,7 +122,8 @@ fn restart_daemons(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError
     Ok(())
 }
 
-/// Stops the cluster on one host of a pair, then shuts that host down. The other one must run the resource.
+/// Stops the cluster on one of two hosts, then shuts that host down. The other host must run the
+/// resource.
 fn leave(hosts: &mut [KernelHost], leaver: usize) -> Result<(), LabError> {
     let stayer = 1 - leaver;
     out(&format!("  {} stops pacemaker, and then shuts down", hosts[leaver].name()));
@@ -127,7 +133,7 @@ fn leave(hosts: &mut [KernelHost], leaver: usize) -> Result<(), LabError> {
     must(&mut hosts[leaver], "systemctl start pacemaker")?;
     wait_for_all(hosts)?;
     let former = hosts[leaver].boot_id();
-    // a kernel in a process cannot restart itself
+    // User-Mode Linux cannot reboot itself.
     must(&mut hosts[leaver], "systemctl poweroff")?;
     hosts[leaver].wait_for_end()?;
     outlast_watchdogs(&hosts[stayer..=stayer])?;
@@ -137,7 +143,7 @@ fn leave(hosts: &mut [KernelHost], leaver: usize) -> Result<(), LabError> {
     wait_for_all(hosts)
 }
 
-/// Waits until a watchdog that is not fed would have reset its host, and checks that none has.
+/// Waits longer than the watchdog timeout and checks that no host was reset.
 fn outlast_watchdogs(hosts: &[KernelHost]) -> Result<(), LabError> {
     pause(Duration::from_secs(PAIR_WATCHDOG_SECONDS) + Duration::from_millis(PAIR_TOKEN_MS));
     match hosts.iter().find(|host| was_reset(host)) {
@@ -151,7 +157,8 @@ fn was_reset(host: &KernelHost) -> bool {
     ENDINGS.iter().any(|ending| said.contains(ending))
 }
 
-/// Breaks the node daemon of the host that runs the resource, and returns who runs it then.
+/// Breaks the node daemon on the resource's host, and returns the index of the host that takes
+/// over.
 fn lose(hosts: &mut [KernelHost], home: usize, what: &str, line: &str) -> Result<usize, LabError> {
     let name = hosts[home].name().to_owned();
     let former = hosts[home].boot_id();

@@ -1,4 +1,4 @@
-//! One node has a fault. No other node may leave the view for it.
+//! Tests that a fault on one node never removes a healthy node from the view.
 
 use model::{NodeId, Safeguard, View};
 
@@ -22,8 +22,8 @@ fn formed(nodes: u32, seed: u64) -> Net {
     net
 }
 
-/// Applies `fault` to one node of three to five. Returns `true` if a healthy node was missing in the view
-/// of another healthy node.
+/// Applies `fault` to one node in a cluster of three to five. Returns `true` if a healthy node was
+/// ever missing from another healthy node's view.
 fn harms_a_bystander(seed: u64, fault: impl Fn(&mut Net, u32, &[u32])) -> bool {
     let nodes = 3 + u32::try_from(seed / 3 % 3).unwrap();
     let mut net = formed(nodes, seed);
@@ -42,12 +42,13 @@ fn harms_a_bystander(seed: u64, fault: impl Fn(&mut Net, u32, &[u32])) -> bool {
     !views.iter().all(|(_, view)| has_all(view))
 }
 
-/// Returns the first seed with which `fault` harms a bystander.
+/// Returns the first seed for which `fault` removes a healthy node from a view.
 fn failing_seed(fault: impl Fn(&mut Net, u32, &[u32])) -> Option<u64> {
     (0..27).find(|seed| harms_a_bystander(*seed, &fault))
 }
 
-/// Cuts the given directions for about one token. The peers come back one after another.
+/// Returns a fault that cuts the given directions for about one token timeout, then reconnects the
+/// peers one by one.
 fn outage(inbound: bool, outbound: bool) -> impl Fn(&mut Net, u32, &[u32]) {
     move |net, faulty, healthy| {
         for peer in healthy {
@@ -119,7 +120,7 @@ fn a_pause_of_about_a_token_costs_no_other_node_its_place() {
     assert_eq!(failing_seed(pause), None);
 }
 
-/// Makes each of the nodes miss both others for half a token.
+/// Drops all heartbeats sent to the given nodes for half a token timeout.
 fn isolate_briefly(net: &mut Net, nodes: &[u32]) {
     for node in nodes {
         for other in (1..=3).filter(|other| other != node) {

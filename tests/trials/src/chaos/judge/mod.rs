@@ -1,4 +1,5 @@
-//! Decides from the events of a round whether the cluster broke a rule. It does no I/O and reads no clock.
+//! Checks the events of a chaos round for rule violations. This module does no I/O and reads no
+//! clock.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,16 +10,17 @@ use super::violation::{Symptom, Violation};
 #[cfg(test)]
 mod tests;
 
-/// The state of a resource on a host. It counts from the beginning of a start or promotion until the end of the stop
-/// or demotion.
+/// The state of a resource on a host. A resource counts as active from the start of `start` to the
+/// end of `stop`, and likewise as promoted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Instance {
     promoted: bool,
-    /// An action has begun and not ended.
+    /// `true` while an action is in progress.
     busy: bool,
 }
 
-/// Follows what runs where, and checks each event against the faults of its round.
+/// A checker that tracks where resources run and validates each event against the faults of the
+/// round.
 #[derive(Debug)]
 pub(super) struct Judge {
     nodes: usize,
@@ -32,14 +34,16 @@ impl Judge {
         Self { nodes, instances: BTreeMap::new(), off: BTreeSet::new(), causes: Causes::new(nodes) }
     }
 
-    /// Forgets the faults so far: the cluster is healthy, so they justify nothing from now on.
+    /// Clears the recorded faults. The cluster is healthy again, so they no longer justify any
+    /// reaction.
     pub(super) fn begin_round(&mut self) {
         self.causes = Causes::new(self.nodes);
     }
 
     pub(super) fn observe(&mut self, event: Event) -> Result<(), Violation> {
         match event {
-            // the kernel needs a moment to end the processes of a host that is off
+            // Ignore events from a powered-off host, because the kernel needs a moment to kill its
+            // processes.
             Event::ActionBegan { host, .. }
             | Event::ActionEnded { host, .. }
             | Event::FenceRequested { by: host, .. }
@@ -50,7 +54,8 @@ impl Judge {
             | Event::ResourceDied { host, resource } => {
                 self.instances.remove(&(resource, host));
             }
-            // the resource may have died during the action, which only a demotion does not repair
+            // The resource may have died during the action. Any action except a demotion makes it
+            // active again.
             Event::ActionEnded { host, resource, action } => {
                 if action != Action::Demote || self.instances.contains_key(&(resource, host)) {
                     let promoted = action == Action::Promote;
@@ -106,7 +111,7 @@ impl Judge {
         self.instances.keys().filter(move |(other, _)| *other == resource).map(|(_, host)| *host)
     }
 
-    /// Tells whether no resource is active on a host.
+    /// Returns `true` if no resource is active on `host`.
     pub(super) fn is_empty(&self, host: HostId) -> bool {
         self.instances.keys().all(|(_, other)| *other != host)
     }
@@ -143,11 +148,11 @@ struct Causes {
     faults: Vec<(HostId, Fault)>,
     /// The indexes of the faults that have led to a fencing.
     spent: BTreeSet<usize>,
-    /// Calls of the fence agent, as (caller, target).
+    /// The fence agent calls, as `(caller, target)`.
     requests: BTreeSet<(HostId, HostId)>,
-    /// For each target, the number of its callers that lost their power after the call.
+    /// For each target, the number of fence agent callers that lost power after their call.
     lost_requests: BTreeMap<HostId, usize>,
-    /// For each target, the number of fencings that no fault of its own justified.
+    /// For each target, the number of fencings not justified by a fault of that target.
     repeats: BTreeMap<HostId, usize>,
 }
 
@@ -163,7 +168,7 @@ impl Causes {
         }
     }
 
-    /// Tells whether a fault concerns both nodes of a pair.
+    /// Returns `true` if `fault` affects both nodes of a two-node cluster.
     fn splits_pair(&self, fault: Fault) -> bool {
         self.nodes == 2 && fault.impact() == Impact::LinkFails
     }
@@ -180,7 +185,7 @@ impl Causes {
     }
 
     fn justify_move(&self, resource: Resource, host: HostId) -> bool {
-        // of three or more nodes, one with a full disk loses only its vote
+        // With three or more nodes, a node with a full disk loses only its vote.
         let is_hit = self.faults.iter().any(|(victim, fault)| {
             *victim == host
                 && fault.impact() >= Impact::Leaves
@@ -190,9 +195,10 @@ impl Causes {
         is_hit || returns || self.may_lose_quorum()
     }
 
-    /// Returns the indexes of the faults that justify a fencing of `target`, those of the target alone first.
+    /// Returns the indexes of the faults that justify fencing `target`. Faults that affect only
+    /// `target` come first.
     fn failures_of(&self, target: HostId) -> Vec<usize> {
-        // such a stop leaves resources running, or cannot be recorded
+        // In these cases an orderly stop leaves resources running or cannot be recorded.
         let stop_is_unclean =
             self.faults.iter().any(|(_, fault)| fault.sets_maintenance()) || self.may_lose_quorum();
         let justifies = |(victim, fault): (HostId, Fault)| {
@@ -221,8 +227,10 @@ impl Causes {
         self.requests.retain(|(by, _)| *by != host);
     }
 
-    /// Charges a fencing to a fault. If a caller of the agent failed, too, the cluster may not know the result of that
-    /// call, and may repeat it once.
+    /// Attributes a fencing to an unused fault.
+    ///
+    /// Each failed caller of the fence agent permits one repetition, because the result of its call
+    /// may be lost.
     fn spend(&mut self, target: HostId) -> Result<(), Violation> {
         let unspent =
             self.failures_of(target).into_iter().find(|index| !self.spent.contains(index));

@@ -1,4 +1,4 @@
-//! Each violation is detected, and the legitimate case next to it is not.
+//! Tests that each violation is detected and that similar legitimate cases are accepted.
 
 use super::*;
 
@@ -17,7 +17,8 @@ fn replay(judge: &mut Judge, journal: &str) -> Result<(), Violation> {
     })
 }
 
-/// Returns a healthy cluster with `a` on the last host and the rest on ser1, which then has these faults.
+/// Returns the checker for a healthy cluster after `faults` have begun. `a` runs on the last host
+/// and the other primitives on ser1.
 fn cluster(nodes: usize, faults: &[(HostId, Fault)]) -> Judge {
     let mut judge = Judge::new(nodes);
     let mut actions: Vec<String> =
